@@ -133,7 +133,7 @@ static const struct advice {
 	{"missed", "Its spot check missed the target of {target_percent}%.\n",
 	 "  draftmill rerun --batch '{batch}'    # after fixing the profile\n" RELEASE
 	 " --override\n"},
-	{NULL, "", SPOT_CHECK "\n" RELEASE "\n"},
+	{nullptr, "", SPOT_CHECK "\n" RELEASE "\n"},
 };
 
 static void put_hold(struct terminal *term, const struct json *batch)
@@ -238,7 +238,7 @@ static void put_canceled(const struct json *list, struct terminal *term)
 static void read_change(struct context *ctx, const struct arguments *args,
 			struct batch_change *change)
 {
-	static const char *const verbs[] = {"pause", "resume", "cancel", NULL};
+	static const char *const verbs[] = {"pause", "resume", "cancel", nullptr};
 	static const char *const states[] = {"paused", "running", "canceled"};
 	const int verb = str_among(str_c(args->operand[0]), verbs);
 	int64_t micro_usd;
@@ -260,7 +260,7 @@ static void read_change(struct context *ctx, const struct arguments *args,
 
 static int run(struct context *ctx, const struct arguments *args)
 {
-	struct batch_change change = {.batch = NULL};
+	struct batch_change change = {.batch = nullptr};
 
 	if (args->n_operand) {
 		read_change(ctx, args, &change);
@@ -272,15 +272,15 @@ static int run(struct context *ctx, const struct arguments *args)
 	command_print(ctx, args, batches,
 		      str_is(str_c(change.state), "canceled") ? put_canceled : put_text);
 	if (change.batch && member_int(json_item(batches, 0), "n_jobs") == 0)
-		terminal_error(NULL, 0, change.batch,
+		terminal_error(nullptr, 0, change.batch,
 			       "this batch has no jobs yet, so check the name; the change applies "
 			       "to jobs that arrive later");
 	return EXIT_DONE;
 }
 
 static const struct option options[] = {
-	{"json", NULL, "print the result as JSON"},
-	{.name = NULL},
+	{"json", nullptr, "print the result as JSON"},
+	{.name = nullptr},
 };
 
 const struct command batch_command = {

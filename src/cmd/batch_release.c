@@ -133,7 +133,7 @@ static const struct remedy {
 	 ". For new dates, cancel the batch and submit its rows under another name. To release it "
 	 "anyway, add --past-dates"},
 	{"needs_override", "", "; see `draftmill batch spot-check`, or add --override"},
-	{.code = NULL},
+	{.code = nullptr},
 };
 
 static int run(struct context *ctx, const struct arguments *args)
@@ -143,7 +143,7 @@ static int run(struct context *ctx, const struct arguments *args)
 		.mode = RELEASE_AND_WAIT,
 		.overrides = command_value(args, "override"),
 		.is_as_is = command_value(args, "as-is"),
-		.past_dates_until = command_value(args, "past-dates") ? "infinity" : NULL,
+		.past_dates_until = command_value(args, "past-dates") ? "infinity" : nullptr,
 		.confirm = warn,
 		.is_attended = isatty(STDIN_FILENO)};
 	struct release_result result;
@@ -160,11 +160,11 @@ static int run(struct context *ctx, const struct arguments *args)
 }
 
 static const struct option options[] = {
-	{"override", NULL, "release although a spot check has not met its target"},
-	{"as-is", NULL, "release although jobs or events have not arrived"},
-	{"past-dates", NULL, "release although computed dates have passed"},
-	{"json", NULL, "print the counts as JSON"},
-	{.name = NULL},
+	{"override", nullptr, "release although a spot check has not met its target"},
+	{"as-is", nullptr, "release although jobs or events have not arrived"},
+	{"past-dates", nullptr, "release although computed dates have passed"},
+	{"json", nullptr, "print the counts as JSON"},
+	{.name = nullptr},
 };
 
 const struct command batch_release_command = {

@@ -154,8 +154,8 @@ static int run(struct context *ctx, const struct arguments *args)
 
 static const struct option options[] = {
 	{"target", "PERCENT", "defect rate to test for (default: 5)"},
-	{"json", NULL, "print the status and the sample as JSON"},
-	{.name = NULL},
+	{"json", nullptr, "print the status and the sample as JSON"},
+	{.name = nullptr},
 };
 
 const struct command batch_spot_check_command = {

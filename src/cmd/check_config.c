@@ -16,9 +16,9 @@ static int run(struct context *ctx, const struct arguments *args)
 }
 
 static const struct option options[] = {
-	{"offline", NULL, "do not connect to any server or model"},
-	{"json", NULL, "print the result as JSON"},
-	{.name = NULL},
+	{"offline", nullptr, "do not connect to any server or model"},
+	{"json", nullptr, "print the result as JSON"},
+	{.name = nullptr},
 };
 
 const struct command check_config_command = {

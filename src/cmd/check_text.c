@@ -27,8 +27,8 @@ static const struct option options[] = {
 	{"profile", "NAME", "run the checks of this profile"},
 	{"job", "FILE", "use the checks, profile and variables of this job"},
 	{"checks", "FILE", "run the checks in this JSON array"},
-	{"json", NULL, "print one line of JSON per file"},
-	{.name = NULL},
+	{"json", nullptr, "print one line of JSON per file"},
+	{.name = nullptr},
 };
 
 const struct command check_text_command = {

@@ -16,7 +16,7 @@ enum { NAME_BYTES_MAX = 60 };
 const struct option command_common_options[] = {
 	{.name = "config", .value = "FILE", .text = "settings file (default: ./draftmill.yaml)"},
 	{.name = "help", .text = "show this help"},
-	{.name = NULL},
+	{.name = nullptr},
 };
 
 int command_flush(int exit_status)
@@ -72,7 +72,7 @@ static const struct option *option_named(const struct option *option, struct sug
 			return option;
 		suggest_offer(name, str_c(option->name));
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* A name with a dot is taken for a setting, and settings_read() checks it later. */
@@ -104,12 +104,12 @@ static void read_option(struct context *ctx, struct arguments *args, char ***arg
 		reject_option(ctx, name, "unknown option", near.best);
 	if (option && !option->value) {
 		if (equals)
-			reject_option(ctx, name, "takes no value", str_c(NULL));
+			reject_option(ctx, name, "takes no value", str_c(nullptr));
 	} else {
 		value = equals ? equals + 1 : *++*argv;
 		/* With $B unset, `--batch $B --hold` must not lose the hold. */
 		if (!value || (!equals && is_long_option(value)))
-			reject_option(ctx, name, "requires a value", str_c(NULL));
+			reject_option(ctx, name, "requires a value", str_c(nullptr));
 	}
 
 	if (own && str_is(str_c(own->value), "BATCH"))
@@ -162,7 +162,7 @@ static void read_line(struct context *ctx, struct arguments *args)
 
 const char *command_value(const struct arguments *args, const char *option)
 {
-	const char *value = NULL;
+	const char *value = nullptr;
 
 	for (int i = 0; i < args->n_option; i++) {
 		if (strcmp(args->option[i].key, option) == 0)
@@ -183,7 +183,7 @@ static const char *user_name(void)
 
 	if (before_sudo)
 		return before_sudo;
-	return user ? user->pw_name : NULL;
+	return user ? user->pw_name : nullptr;
 }
 
 const char *command_profile_name(const struct context *ctx, const struct arguments *args)
@@ -265,7 +265,7 @@ static void print_error_json(const struct failure *failure)
 	struct buf text = BUF(SIZE_MAX / 2);
 	struct json_out o = {.buf = &text};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_open(&o, "error", '{');
 	json_put_str(&o, "code", str_c(failure->code));
 	json_put_str(&o, "message", str_c(failure->message));

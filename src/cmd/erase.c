@@ -66,7 +66,7 @@ static void put_result(const struct json *result, struct terminal *term)
 		terminal_printf(term, "\nCopies remain\n");
 		put_list(term, "  in Kafka, until they expire: ", json_get(result, "topics"));
 		put_list(term, "  at the providers of: ", json_get(result, "models"));
-		if (json_size(emails) > (json_get(emails, "canceled") != NULL))
+		if (json_size(emails) > (json_get(emails, "canceled") != nullptr))
 			terminal_printf(term,
 					"  at the relay and the recipients of any sent email\n");
 		terminal_fill(
@@ -137,8 +137,8 @@ static const struct option options[] = {
 	{"data-subject", "KEY", "erase the jobs and dead letters of this person"},
 	{"job", "NUMBER", "erase one job or dead letter instead"},
 	{"timeout", "SECONDS", "how long to wait for workers (default: 60)"},
-	{"json", NULL, "print the result as JSON"},
-	{.name = NULL},
+	{"json", nullptr, "print the result as JSON"},
+	{.name = nullptr},
 };
 
 const struct command erase_command = {

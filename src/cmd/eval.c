@@ -191,7 +191,7 @@ static int evaluate_baseline(struct context *ctx, const struct arguments *args)
 
 static int run(struct context *ctx, const struct arguments *args)
 {
-	if ((command_value(args, "baseline") != NULL) == (args->n_operand > 0))
+	if ((command_value(args, "baseline") != nullptr) == (args->n_operand > 0))
 		context_fail(
 			ctx, EXIT_USAGE,
 			"expected either a FILE with rows to run, or --baseline with the batch "
@@ -209,10 +209,10 @@ static const struct option options[] = {
 	{"max-reviews", "PERCENT", "exit with 1 if more rows are sent to review"},
 	{"cache", "FILE", "keep the results here, and reuse them in the next run"},
 	{"out", "FILE", "write a CSV sheet of all rows, with the wrong ones first"},
-	{"json", NULL, "print the report as JSON"},
+	{"json", nullptr, "print the report as JSON"},
 	INPUT_OPTIONS,
 	{"baseline", "BATCH", "run this batch's finished jobs instead of a FILE"},
-	{.name = NULL},
+	{.name = nullptr},
 };
 
 const struct command eval_command = {

@@ -51,11 +51,11 @@ static const struct option options[] = {
 	{"since", "TIME", "export outputs released at or after this time"},
 	{"since-last", "NAME", "export what is new since the last export with this name"},
 	{"until", "TIME", "export outputs released before this time"},
-	{"missing", NULL, "list the jobs and rows without an output, and why"},
-	{"json", NULL, "write JSON lines instead of CSV"},
+	{"missing", nullptr, "list the jobs and rows without an output, and why"},
+	{"json", nullptr, "write JSON lines instead of CSV"},
 	{"dir", "DIR", "keep each id's current output in a file of that name"},
 	{"format", "html", "with --dir, write HTML pages instead of text or Markdown"},
-	{.name = NULL},
+	{.name = nullptr},
 };
 
 const struct command export_command = {

@@ -18,7 +18,7 @@ static const struct key_table {
 } tables[] = {
 	{"settings", "SETTINGS", settings_rows},
 	{"profile", "PROFILE KEYS", profile_rows},
-	{"checks", "CHECK TYPES", NULL},
+	{"checks", "CHECK TYPES", nullptr},
 	{"critic-test", "CRITIC TEST KEYS", critic_test_rows},
 	{0},
 };
@@ -69,7 +69,7 @@ static void walk(const struct key_table *table, field_visit *visit, struct arena
 /* Whether the row only groups the keys below it. */
 static bool is_section(const struct field_row *row)
 {
-	return row->is_named ? row->rows != NULL : row->type == &as_map && !row->item_bytes;
+	return row->is_named ? row->rows != nullptr : row->type == &as_map && !row->item_bytes;
 }
 
 /* Returns the description of a key, followed by its type and default. */
@@ -249,7 +249,7 @@ static void put_command(struct arena *a, const struct command *command)
 
 static void put_man_row(void *arena, const char *key, const struct field_row *row)
 {
-	put_term(key, NULL);
+	put_term(key, nullptr);
 	put_paragraph(explain(arena, row), "\n");
 }
 
@@ -275,25 +275,25 @@ static void put_man(struct arena *a)
 	}
 	fputs(".SH EXIT STATUS\n", stdout);
 	for (size_t i = 0; i < ARRAY_LEN(exit_statuses); i++) {
-		put_term(arena_int(a, exit_statuses[i].status).p, NULL);
+		put_term(arena_int(a, exit_statuses[i].status).p, nullptr);
 		put_paragraph(exit_statuses[i].text, "\n");
 	}
 	fputs(".SH ENVIRONMENT\n", stdout);
-	put_term("DRAFTMILL_CONFIG", NULL);
+	put_term("DRAFTMILL_CONFIG", nullptr);
 	fputs("The settings file to use when \\-\\-config is not given.\n", stdout);
-	put_term("DRAFTMILL_KEY", NULL);
+	put_term("DRAFTMILL_KEY", nullptr);
 	fputs("Overrides a setting. KEY is its name in uppercase, with _ for each dot.\n", stdout);
-	put_term("NO_COLOR", NULL);
+	put_term("NO_COLOR", nullptr);
 	fputs("Disables colored output.\n.SH FILES\n", stdout);
-	put_term("./draftmill.yaml", NULL);
+	put_term("./draftmill.yaml", nullptr);
 	fputs("The settings file of a project. If it is missing, the one in /etc/draftmill is "
 	      "used, and then the installed sample. Each must belong to you, to root or to the "
 	      "owner of the program.\n",
 	      stdout);
-	put_term("~/.config/draftmill/profiles", NULL);
+	put_term("~/.config/draftmill/profiles", nullptr);
 	fputs("More profiles for the installed settings, if their directory is read-only.\n",
 	      stdout);
-	put_term(DRAFTMILL_DATADIR "/config/manual/README.md", NULL);
+	put_term(DRAFTMILL_DATADIR "/config/manual/README.md", nullptr);
 	fputs("The index of the manuals. Messages refer to its directory as config/.\n", stdout);
 }
 
@@ -396,11 +396,11 @@ static int help(struct context *ctx, const struct arguments *args)
 }
 
 static const struct option options[] = {
-	{"markdown", NULL, "print the TOPIC as Markdown"},
-	{"yaml", NULL, "print a settings file with all defaults"},
-	{"man", NULL, "print the man page (pipe it to `man -l -`)"},
-	{"bash", NULL, "print the bash completion script"},
-	{.name = NULL},
+	{"markdown", nullptr, "print the TOPIC as Markdown"},
+	{"yaml", nullptr, "print a settings file with all defaults"},
+	{"man", nullptr, "print the man page (pipe it to `man -l -`)"},
+	{"bash", nullptr, "print the bash completion script"},
+	{.name = nullptr},
 };
 
 const struct command help_command = {

@@ -9,7 +9,7 @@ static const char *first_value(const struct arguments *args, const char *option)
 	for (int i = 0; i < args->n_option; i++)
 		if (strcmp(args->option[i].key, option) == 0)
 			return args->option[i].value;
-	return NULL;
+	return nullptr;
 }
 
 /* --keep and --type, whose values have "=", are checked for each column instead. */
@@ -77,7 +77,7 @@ static const struct option options[] = {
 	{"sheet", "NAME", "if a workbook has several"},
 	{"hidden-rows", "ANSWER", "if a workbook has any: read or skip"},
 	{"header", "ANSWER", "yes if a first row that looks like data is the header"},
-	{.name = NULL},
+	{.name = nullptr},
 };
 
 const struct command init_command = {

@@ -41,8 +41,8 @@ static const struct option options[] = {
 	{"sample", "N", "number of draft pairs per comparison (default: 100)"},
 	{"passed", "N", "recheck N passed outputs with a stricter critic"},
 	{"budget", "DOLLARS", "maximum cost of the sample (default: 5)"},
-	{"json", NULL, "print the result as JSON"},
-	{.name = NULL},
+	{"json", nullptr, "print the result as JSON"},
+	{.name = nullptr},
 };
 
 const struct command judge_command = {

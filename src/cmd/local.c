@@ -11,8 +11,8 @@ static int run(struct context *ctx, const struct arguments *args)
 }
 
 static const struct option options[] = {
-	{"simulate", NULL, "use a simulated model, which needs no API key"},
-	{.name = NULL},
+	{"simulate", nullptr, "use a simulated model, which needs no API key"},
+	{.name = nullptr},
 };
 
 const struct command local_command = {

@@ -81,7 +81,7 @@ enum { NAME_BYTES_MAX = 100, VERSION_BYTES_MAX = 1000 };
 
 const struct command *command_at(int i)
 {
-	return i < N_COMMANDS ? commands[i] : NULL;
+	return i < N_COMMANDS ? commands[i] : nullptr;
 }
 
 /* Whether the command has two words and begins with @word, as "check config" does with "check". */
@@ -143,7 +143,7 @@ static void print_version(void)
 /* Returns the command that @argv begins with, or NULL. Its name has *n_words words. */
 static const struct command *command_named(char **argv, int *n_words)
 {
-	const struct command *by_one_word = NULL;
+	const struct command *by_one_word = nullptr;
 	char two[NAME_BYTES_MAX];
 
 	snprintf(two, sizeof(two), "%s %s", argv[0], argv[1] ? argv[1] : "");
@@ -168,7 +168,7 @@ static struct str nearest_command(char **argv)
 		 argv[1] ? argv[1] : "");
 
 	struct suggest by_one = {.wanted = str_c(argv[0])}, by_two = {.wanted = str_c(two_words)};
-	struct str first_in_group = str_c(NULL); /* the first command that begins with argv[0] */
+	struct str first_in_group = str_c(nullptr); /* the first command that begins with argv[0] */
 
 	for (int i = 0; i < N_COMMANDS; i++) {
 		const struct str name = str_c(commands[i]->name);
@@ -220,11 +220,11 @@ static int run(int argc, char **argv)
 		return ui_serve_submit(word[1]);
 	int n_words;
 	const bool is_help_command = strcmp(*word, "help") == 0; /* as in `draftmill help submit` */
-	const struct command *command = is_help_command ? command_named(word + 1, &n_words) : NULL;
+	const struct command *command = is_help_command ? command_named(word + 1, &n_words) : nullptr;
 	char help[] = "--help";
 
 	if (command)
-		return command_run(command, 1, (char *[]){help, NULL});
+		return command_run(command, 1, (char *[]){help, nullptr});
 	command = command_named(word, &n_words);
 	if (command)
 		return command_run(command, argc - 1 - n_words, word + n_words);

@@ -53,8 +53,8 @@ static int run(struct context *ctx, const struct arguments *args)
 }
 
 static const struct option options[] = {
-	{"print", NULL, "print the SQL for psql instead of running it"},
-	{.name = NULL},
+	{"print", nullptr, "print the SQL for psql instead of running it"},
+	{.name = nullptr},
 };
 
 const struct command migrate_command = {

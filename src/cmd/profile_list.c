@@ -5,7 +5,7 @@
 
 static void put_text(const struct json *versions, struct terminal *term)
 {
-	struct str profile = str_c(NULL);
+	struct str profile = str_c(nullptr);
 
 	if (json_size(versions) == 0)
 		terminal_printf(term, "No profile versions yet. The first job stores one.\n");
@@ -36,8 +36,8 @@ static int run(struct context *ctx, const struct arguments *args)
 }
 
 static const struct option options[] = {
-	{"json", NULL, "print the versions as JSON"},
-	{.name = NULL},
+	{"json", nullptr, "print the versions as JSON"},
+	{.name = nullptr},
 };
 
 const struct command profile_list_command = {

@@ -33,8 +33,8 @@ static int run(struct context *ctx, const struct arguments *args)
 }
 
 static const struct option options[] = {
-	{"json", NULL, "print the result as JSON"},
-	{.name = NULL},
+	{"json", nullptr, "print the result as JSON"},
+	{.name = nullptr},
 };
 
 const struct command profile_retire_command = {

@@ -16,8 +16,8 @@ static int run(struct context *ctx, const struct arguments *args)
 					 .batch = command_value(args, "batch"),
 					 .critic = command_value(args, "critic"),
 					 .budget_micro_usd = ONE_USD,
-					 .saves = command_value(args, "save") != NULL,
-					 .is_verbose = command_value(args, "verbose") != NULL};
+					 .saves = command_value(args, "save") != nullptr,
+					 .is_verbose = command_value(args, "verbose") != nullptr};
 
 	o.n_wanted = o.batch ? TEST_DECISIONS_DEFAULT : TEST_ROWS_DEFAULT;
 	if (o.from && o.batch)
@@ -37,11 +37,11 @@ static const struct option options[] = {
 	{"from", "FILE", "make the cases from the rows of this export"},
 	{"batch", "BATCH", "take the cases from people's decisions in this batch"},
 	{"sample", "N", "rows to draft (default: 20), or texts of BATCH (100)"},
-	{"save", NULL, "save the cases as the profile's " CRITIC_TEST_FILE},
+	{"save", nullptr, "save the cases as the profile's " CRITIC_TEST_FILE},
 	{"critic", "MODEL", "test this model of the settings instead"},
 	{"budget", "DOLLARS", "maximum cost (default: 1)"},
-	{"verbose", NULL, "list all misses and flagged drafts, in full"},
-	{.name = NULL},
+	{"verbose", nullptr, "list all misses and flagged drafts, in full"},
+	{.name = nullptr},
 };
 
 const struct command profile_test_command = {

@@ -47,8 +47,8 @@ static int run(struct context *ctx, const struct arguments *args)
 
 static const struct option options[] = {
 	{"drop-before", "YYYY-MM", "also drop all months before this one, in UTC"},
-	{"json", NULL, "print the result as JSON"},
-	{.name = NULL},
+	{"json", nullptr, "print the result as JSON"},
+	{.name = nullptr},
 };
 
 const struct command prune_command = {

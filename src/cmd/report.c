@@ -7,11 +7,11 @@
 
 static int run(struct context *ctx, const struct arguments *args)
 {
-	static const char *const periods[] = {"week", "month", "year", NULL};
+	static const char *const periods[] = {"week", "month", "year", nullptr};
 	const char *period = command_value(args, "period");
 	const struct report_options wanted = {
 		.batch = command_value(args, "batch"),
-		.period = period ? arena_printf(ctx->a, "this_%s", period).p : NULL,
+		.period = period ? arena_printf(ctx->a, "this_%s", period).p : nullptr,
 		.wants_alerts = command_value(args, "alerts"),
 	};
 
@@ -31,9 +31,9 @@ static int run(struct context *ctx, const struct arguments *args)
 static const struct option options[] = {
 	{"batch", "BATCH", "report only on this batch or evaluation"},
 	{"period", "PERIOD", "summarize this week, month or year"},
-	{"alerts", NULL, "print only alerts and advice; exit with 1 if any fires"},
-	{"json", NULL, "print all metrics as JSON"},
-	{.name = NULL},
+	{"alerts", nullptr, "print only alerts and advice; exit with 1 if any fires"},
+	{"json", nullptr, "print all metrics as JSON"},
+	{.name = nullptr},
 };
 
 const struct command report_command = {

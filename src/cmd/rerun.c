@@ -126,7 +126,7 @@ static void put_text(const struct json *counts, struct terminal *term)
 
 static void report_rejected(struct str id, const char *why)
 {
-	terminal_error(NULL, 0, id.p, why);
+	terminal_error(nullptr, 0, id.p, why);
 }
 
 static int run(struct context *ctx, const struct arguments *args)
@@ -140,7 +140,7 @@ static int run(struct context *ctx, const struct arguments *args)
 					    .reason = command_value(args, "reason"),
 					    .source = command_value(args, "source"),
 					    .budget_micro_usd =
-						    budget ? arena_int(ctx->a, micro_usd).p : NULL,
+						    budget ? arena_int(ctx->a, micro_usd).p : nullptr,
 					    .includes_started = command_value(args, "started"),
 					    .from_scratch = command_value(args, "from-scratch"),
 					    .is_dry_run = command_value(args, "dry-run"),
@@ -158,12 +158,12 @@ static const struct option options[] = {
 	{"reason", "REASON", "rerun only the open reviews with this stop reason"},
 	{"source", "SOURCE", "check the released outputs of this source or campaign"},
 	{"budget", "DOLLARS", "with --source, pause before the repairs cost more"},
-	{"started", NULL, "also restart unfinished jobs that already have a draft"},
-	{"from-scratch", NULL, "write every draft again, and discard all edits"},
-	{"dry-run", NULL, "say what would change and about what it would cost"},
-	{"no-wait", NULL, "start the rerun, and leave the rest to the workers"},
-	{"json", NULL, "print the counts as JSON"},
-	{.name = NULL},
+	{"started", nullptr, "also restart unfinished jobs that already have a draft"},
+	{"from-scratch", nullptr, "write every draft again, and discard all edits"},
+	{"dry-run", nullptr, "say what would change and about what it would cost"},
+	{"no-wait", nullptr, "start the rerun, and leave the rest to the workers"},
+	{"json", nullptr, "print the counts as JSON"},
+	{.name = nullptr},
 };
 
 const struct command rerun_command = {

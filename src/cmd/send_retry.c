@@ -55,10 +55,10 @@ static int run(struct context *ctx, const struct arguments *args)
 
 static const struct option options[] = {
 	{"batch", "BATCH", "retry the emails of this batch"},
-	{"unknown", NULL, "retry the unknown emails instead of the failed ones"},
+	{"unknown", nullptr, "retry the unknown emails instead of the failed ones"},
 	{"source", "SOURCE", "only match jobs from this source"},
-	{"json", NULL, "print the counts as JSON"},
-	{.name = NULL},
+	{"json", nullptr, "print the counts as JSON"},
+	{.name = nullptr},
 };
 
 const struct command send_retry_command = {

@@ -12,7 +12,7 @@ static int run(struct context *ctx, const struct arguments *args)
 	const struct job_history_options options = {.name = args->operand[0],
 						    .source = command_value(args, "source"),
 						    .has_bodies =
-							    command_value(args, "full") != NULL,
+							    command_value(args, "full") != nullptr,
 						    .omits_readings = !command_value(args, "json")};
 	const enum show_format format = command_value(args, "json") ? SHOW_JSON
 					: options.has_bodies	    ? SHOW_FULL
@@ -44,9 +44,9 @@ static int run(struct context *ctx, const struct arguments *args)
 
 static const struct option options[] = {
 	{"source", "SOURCE", "only match jobs from this source"},
-	{"full", NULL, "add drafts, the task, events, requests and responses"},
-	{"json", NULL, "print the result as JSON"},
-	{.name = NULL},
+	{"full", nullptr, "add drafts, the task, events, requests and responses"},
+	{"json", nullptr, "print the result as JSON"},
+	{.name = nullptr},
 };
 
 const struct command show_command = {

@@ -80,7 +80,7 @@ static void put_batches(const struct json *batches, struct terminal *term)
 					      {"canceled", "canceled"},
 					      {"absent", "not in the input, and kept"},
 					      {"waiting", "waiting"},
-					      {NULL, NULL}};
+					      {nullptr, nullptr}};
 
 	for (size_t i = 0; i < json_size(batches); i++) {
 		const struct json *batch = json_item(batches, i);
@@ -169,13 +169,13 @@ static void put_counts(const struct json *counts, bool is_forecast, struct termi
 		{"later_day", "left alone for a job of a later day"},
 		{"filtered", "filtered out[ ({filtered_released,} already released)]"},
 		{"invalid", "invalid[ ({invalid_released,} already released)]"},
-		{NULL, NULL}};
+		{nullptr, nullptr}};
 	static const struct part canceled[] = {
 		{"canceled_filtered", "filtered out"},
 		{"canceled_invalid", "invalid"},
 		{"canceled_absent", "no longer in the input"},
 		{"canceled_earlier", "in review in an earlier batch and now filtered out"},
-		{NULL, NULL}};
+		{nullptr, nullptr}};
 	const int64_t n_read = member_int(counts, "read"),
 		      n_canceled = member_int(counts, "canceled");
 
@@ -376,23 +376,23 @@ static const struct option options[] = {
 	{"profile", "PROFILE", "profile for jobs that do not specify one"},
 	{"batch", "BATCH", "add all jobs to this batch, overriding any batch column"},
 	{"budget", "DOLLARS", "pause the batch before it costs more than this"},
-	{"hold", NULL, "hold the batch's outputs until `batch release`"},
-	{"batch-api", NULL, "use the provider's batch API: half price, but slow"},
-	{"dry-run", NULL, "estimate the cost without submitting anything"},
-	{"wait", NULL, "wait until the batch has finished or is paused"},
+	{"hold", nullptr, "hold the batch's outputs until `batch release`"},
+	{"batch-api", nullptr, "use the provider's batch API: half price, but slow"},
+	{"dry-run", nullptr, "estimate the cost without submitting anything"},
+	{"wait", nullptr, "wait until the batch has finished or is paused"},
 	{"timeout", "SECONDS", "stop waiting after this time, with exit status 75"},
-	{"complete", NULL, "cancel the pending jobs whose rows are not in the input"},
-	{"complete-batch", NULL, "the same, but only for the jobs of this batch"},
-	{"allow-empty", NULL, "let an empty or mostly invalid input cancel many jobs"},
-	{"restore", NULL, "let a repeated input undo what a later one has changed"},
-	{"again", NULL, "also write rows that got an output in another batch"},
+	{"complete", nullptr, "cancel the pending jobs whose rows are not in the input"},
+	{"complete-batch", nullptr, "the same, but only for the jobs of this batch"},
+	{"allow-empty", nullptr, "let an empty or mostly invalid input cancel many jobs"},
+	{"restore", nullptr, "let a repeated input undo what a later one has changed"},
+	{"again", nullptr, "also write rows that got an output in another batch"},
 	{"again-id", "ID", "the same for only this row; may be repeated"},
 	{"source", "SOURCE", "namespace of the ids, for a profile without a campaign"},
 	{"topic", "TOPIC", "full topic name (default: last of kafka.job_topics)"},
-	{"json", NULL, "print the counts as JSON"},
-	{"preview", NULL, "with --dry-run, list the rows of each count as CSV"},
+	{"json", nullptr, "print the counts as JSON"},
+	{"preview", nullptr, "with --dry-run, list the rows of each count as CSV"},
 	INPUT_OPTIONS,
-	{.name = NULL},
+	{.name = nullptr},
 };
 
 const struct command submit_command = {

@@ -21,9 +21,9 @@ static int run(struct context *ctx, const struct arguments *args)
 }
 
 static const struct option options[] = {
-	{"create", NULL, "create the missing topics"},
-	{"trim", NULL, "delete the stored jobs; `draftmill local` runs this"},
-	{.name = NULL},
+	{"create", nullptr, "create the missing topics"},
+	{"trim", nullptr, "delete the stored jobs; `draftmill local` runs this"},
+	{.name = nullptr},
 };
 
 const struct command topics_command = {

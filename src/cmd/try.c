@@ -18,9 +18,9 @@ static int run(struct context *ctx, const struct arguments *args)
 				.mapping = command_value(args, "mapping"),
 				.arm = command_value(args, "arm"),
 				.n_first = JOBS_DEFAULT,
-				.has_first = first != NULL,
-				.is_verbose = command_value(args, "verbose") != NULL,
-				.is_dry_run = command_value(args, "dry-run") != NULL,
+				.has_first = first != nullptr,
+				.is_verbose = command_value(args, "verbose") != nullptr,
+				.is_dry_run = command_value(args, "dry-run") != nullptr,
 				.out_path = command_value(args, "out"),
 				.calls_path = command_value(args, "calls"),
 				.send_to = str_c(command_value(args, "send-to"))};
@@ -44,14 +44,14 @@ static const struct option options[] = {
 	{"profile", "NAME", "profile for jobs that do not specify one"},
 	{"mapping", "NAME", "read events, and show the jobs that this mapping makes"},
 	{"first", "N", "the first N valid jobs (default: 10; 3 in a dry run)"},
-	{"dry-run", NULL, "validate all rows; print a few, a prompt and the cost"},
-	{"verbose", NULL, "also print each call, check and critique"},
+	{"dry-run", nullptr, "validate all rows; print a few, a prompt and the cost"},
+	{"verbose", nullptr, "also print each call, check and critique"},
 	{"out", "FILE", "save the results: CSV for *.csv, otherwise JSON lines"},
 	{"calls", "FILE", "save each request and response as a line of JSON"},
 	{"send-to", "ADDRESS", "send test copies of up to 10 emails to this address"},
 	{"arm", "NAME", "run all jobs with this A/B arm of their profile"},
 	INPUT_OPTIONS,
-	{.name = NULL},
+	{.name = nullptr},
 };
 
 const struct command try_command = {

@@ -36,7 +36,7 @@ static void read_setup(struct context *ctx, const struct arguments *args, struct
 		.settings = &ctx->settings,
 		.listen = command_value(args, "listen"),
 		.socket_path = command_value(args, "socket"),
-		.is_published = published != NULL,
+		.is_published = published != nullptr,
 		.name = command_value(args, "as"),
 		.name_header = command_value(args, "name-header"),
 		.origin = command_value(args, "origin"),
@@ -84,7 +84,7 @@ static int run(struct context *ctx, const struct arguments *args)
 	sigemptyset(&stop_signals);
 	sigaddset(&stop_signals, SIGINT);
 	sigaddset(&stop_signals, SIGTERM);
-	sigprocmask(SIG_BLOCK, &stop_signals, NULL);
+	sigprocmask(SIG_BLOCK, &stop_signals, nullptr);
 	signal(SIGPIPE, SIG_IGN);
 
 	const enum status status = ui_open(&setup, &ui, &err);
@@ -93,7 +93,7 @@ static int run(struct context *ctx, const struct arguments *args)
 			     err.text);
 	printf("The web UI is open at %s\n", ui_address(ui));
 	fflush(stdout);
-	while (sigtimedwait(&stop_signals, NULL, &(struct timespec){.tv_sec = 1}) < 0)
+	while (sigtimedwait(&stop_signals, nullptr, &(struct timespec){.tv_sec = 1}) < 0)
 		ui_tick(ui);
 	ui_free(ui);
 	return EXIT_DONE;
@@ -108,7 +108,7 @@ static const struct option options[] = {
 	{"secret-file", "FILE", "proxy: file with the secret sent in X-Draftmill-Secret"},
 	{"name-header", "NAME", "proxy: reviewer name header (default: X-Reviewer)"},
 	{"origin", "URL", "proxy: public URL, as seen by the browser"},
-	{.name = NULL},
+	{.name = nullptr},
 };
 
 const struct command ui_command = {

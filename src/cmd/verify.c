@@ -61,7 +61,7 @@ static int run(struct context *ctx, const struct arguments *args)
 	};
 	int64_t month_ms;
 
-	if ((scope.job != NULL) + (scope.batch != NULL) + (scope.month != NULL) > 1)
+	if ((scope.job != nullptr) + (scope.batch != nullptr) + (scope.month != nullptr) > 1)
 		context_fail(ctx, EXIT_USAGE, "expected only one of JOB, --batch and --month");
 	if (scope.source && !scope.job)
 		context_fail(ctx, EXIT_USAGE, "--source requires a job id");
@@ -83,9 +83,9 @@ static const struct option options[] = {
 	{"batch", "BATCH", "check only this batch"},
 	{"month", "YYYY-MM", "check only this month, in UTC"},
 	{"source", "SOURCE", "only match jobs from this source"},
-	{"results", NULL, "also compare with the events on the results topic"},
-	{"json", NULL, "print the result as JSON"},
-	{.name = NULL},
+	{"results", nullptr, "also compare with the events on the results topic"},
+	{"json", nullptr, "print the result as JSON"},
+	{.name = nullptr},
 };
 
 const struct command verify_command = {

@@ -57,8 +57,8 @@ static int run(struct context *ctx, const struct arguments *args)
 static const struct option options[] = {
 	{"note", "TEXT", "the reason, for the audit trail and the event"},
 	{"source", "SOURCE", "only match jobs from this source"},
-	{"json", NULL, "print the result as JSON"},
-	{.name = NULL},
+	{"json", nullptr, "print the result as JSON"},
+	{.name = nullptr},
 };
 
 const struct command withdraw_command = {

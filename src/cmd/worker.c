@@ -14,14 +14,14 @@ static int run(struct context *ctx, const struct arguments *args)
 		.advance_reruns = rerun_advance_due,
 	};
 
-	context_profiles(ctx, NULL);
+	context_profiles(ctx, nullptr);
 	return worker_run(&ctx->settings, ctx->profiles, options);
 }
 
 static const struct option options[] = {
-	{"drain", NULL, "exit once all currently queued jobs have finished"},
-	{"wait-for-keys", NULL, "start without an API key, and park the jobs that need it"},
-	{.name = NULL},
+	{"drain", nullptr, "exit once all currently queued jobs have finished"},
+	{"wait-for-keys", nullptr, "start without an API key, and park the jobs that need it"},
+	{.name = nullptr},
 };
 
 const struct command worker_command = {

@@ -90,7 +90,7 @@ void context_fail(struct context *ctx, int status, const char *format, ...)
 
 void context_fail_with(struct context *ctx, int status, const struct err *err)
 {
-	const char *code = *err->code ? arena_str(ctx->a, str_c(err->code)).p : NULL;
+	const char *code = *err->code ? arena_str(ctx->a, str_c(err->code)).p : nullptr;
 
 	context_raise(ctx, (struct failure){status, code, arena_str(ctx->a, str_c(err->text)).p});
 }
@@ -212,7 +212,7 @@ bool context_try_profiles(struct context *ctx, const char *only)
 
 	warn_of_ignored_profiles(ctx);
 	ctx->profiles = profiles_open(&ctx->settings, only, &errors);
-	return ctx->profiles != NULL;
+	return ctx->profiles != nullptr;
 }
 
 void context_profiles(struct context *ctx, const char *only)
@@ -321,7 +321,7 @@ const struct pg_rows *context_loop_params(struct context *ctx, const char *sql,
 
 void context_execute_params(struct context *ctx, const char *sql, const char *const *param, int n)
 {
-	context_check(ctx, pg_query(context_connect(ctx), sql, param, n, NULL, &ctx->err));
+	context_check(ctx, pg_query(context_connect(ctx), sql, param, n, nullptr, &ctx->err));
 }
 
 void context_script(struct context *ctx, const char *sql)

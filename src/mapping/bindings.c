@@ -18,7 +18,7 @@ static bool any_has_from(const struct declaration *declaration, int n)
 	return false;
 }
 
-const char *const hidden_rows_names[] = {"read", "skip", NULL};
+const char *const hidden_rows_names[] = {"read", "skip", nullptr};
 
 enum hidden_rows hidden_rows_named(struct str word)
 {
@@ -48,7 +48,7 @@ static const struct binding *reader_of(const struct input *input, struct str col
 		if (input->binding[i].from.n == column.n &&
 		    strncasecmp(input->binding[i].from.p, column.p, column.n) == 0)
 			return &input->binding[i];
-	return NULL;
+	return nullptr;
 }
 
 struct input input_with_variables(struct arena *a, const struct input *members,
@@ -104,7 +104,7 @@ const struct binding *input_member(const struct input *input, const char *name)
 		if (input->binding[i].kind == BINDING_MEMBER &&
 		    str_is(input->binding[i].name, name))
 			return &input->binding[i];
-	return NULL;
+	return nullptr;
 }
 
 static bool begins_with_key(struct str path, struct str key, char separator)

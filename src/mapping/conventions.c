@@ -55,7 +55,7 @@ bool convention_date_formats(struct arena *a, int i, struct str format[2])
 		return false;
 	format[0] =
 		arena_printf(a, "%s%s", date_patterns[i / n_clock], clock_patterns[i % n_clock]);
-	format[1] = str_c(NULL);
+	format[1] = str_c(nullptr);
 	if (convention_of(format[0]) == DAY_FIRST && !str_has(format[0], "."))
 		format[1] = convention_other_format(a, format[0]);
 	return true;
@@ -75,8 +75,8 @@ static struct str reading_of(struct arena *a, struct value_spec spec, struct str
 
 	spec.format = format;
 	if (is_numeric(spec.type))
-		return value_read_number(a, &spec, cell, context, NULL);
-	return value_read(a, &spec, cell, context, &date, NULL) ? date.value : str_c(NULL);
+		return value_read_number(a, &spec, cell, context, nullptr);
+	return value_read(a, &spec, cell, context, &date, nullptr) ? date.value : str_c(nullptr);
 }
 
 struct readings convention_read(struct arena *a, const struct value_spec *spec,
@@ -88,7 +88,7 @@ struct readings convention_read(struct arena *a, const struct value_spec *spec,
 
 	return (struct readings){
 		.value = {first, second},
-		.only = !first.p == !second.p ? -1 : second.p != NULL,
+		.only = !first.p == !second.p ? -1 : second.p != nullptr,
 		.is_ambiguous = first.p && second.p && !str_eq(first, second),
 	};
 }
@@ -105,7 +105,7 @@ static void count_support(struct format_column *c)
 	for (int i = c->n_cell - 1; i >= 0; i--) {
 		const struct readings read =
 			convention_read(a, &spec, c->format, c->cell[i], &context);
-		const bool needs_format = !reading_of(a, spec, str_c(NULL), c->cell[i], &context).p;
+		const bool needs_format = !reading_of(a, spec, str_c(nullptr), c->cell[i], &context).p;
 
 		if (is_numeric(c->type) ? read.only < 0 && !read.is_ambiguous : !needs_format)
 			continue;

@@ -43,7 +43,7 @@ bool filter_bound_is_day(struct str bound, int *days)
 
 bool filter_counts_days(const struct predicate *p)
 {
-	return filter_bound_is_day(p->at_least, NULL) || filter_bound_is_day(p->at_most, NULL);
+	return filter_bound_is_day(p->at_least, nullptr) || filter_bound_is_day(p->at_most, nullptr);
 }
 
 static struct str bound_on_day(struct arena *a, struct str bound, struct str today)
@@ -140,8 +140,8 @@ static struct value_context context_of(struct mapper *m, const struct value_spec
 				       const struct input_row *row, struct cell cell)
 {
 	return (struct value_context){
-		.currency = mapper_reference(m, spec ? spec->currency_from : str_c(NULL), row),
-		.zone = mapper_reference(m, spec ? spec->zone_from : str_c(NULL), row),
+		.currency = mapper_reference(m, spec ? spec->currency_from : str_c(nullptr), row),
+		.zone = mapper_reference(m, spec ? spec->zone_from : str_c(nullptr), row),
 		.is_json_number =
 			json_kind(cell.value) == JSON_INT || json_kind(cell.value) == JSON_DOUBLE};
 }
@@ -176,7 +176,7 @@ static struct str number_in(struct mapper *m, const struct filter_condition *c,
 			    const struct input_row *row, struct cell cell, struct err *why)
 {
 	const struct value_spec *spec =
-		c->reader && c->reader->declaration ? &c->reader->declaration->value : NULL;
+		c->reader && c->reader->declaration ? &c->reader->declaration->value : nullptr;
 	const struct value_context context = context_of(m, spec, row, cell);
 	const struct str number = value_read_number(m->a, spec, cell.operand.text, &context, why);
 
@@ -210,7 +210,7 @@ static bool respell(struct mapper *m, const struct filter_condition *c, const st
 		lists_number |= value_is_exact(c->test.value[i]);
 	if (!lists_number || has_leading_zero(cell->operand.text))
 		return true;
-	const struct str number = number_in(m, c, row, *cell, NULL);
+	const struct str number = number_in(m, c, row, *cell, nullptr);
 
 	cell->operand.text = number.p ? number : cell->operand.text;
 	return true;
@@ -342,9 +342,9 @@ void filter_survey_add(struct filter_survey *survey, const struct input *input,
 		column->varies |= hash != first[i];
 		column->is_in_continuation |= (first[input->n_filter] & ~filled) != 0;
 		column->starts_empty |= !first[i];
-		if (column->has_match || test_predicate(&m, c, &row, cell, NULL) != TRUTH_TRUE)
+		if (column->has_match || test_predicate(&m, c, &row, cell, nullptr) != TRUTH_TRUE)
 			continue;
-		column->has_match = test(&m, c, &row, cell, NULL) == TRUTH_TRUE;
+		column->has_match = test(&m, c, &row, cell, nullptr) == TRUTH_TRUE;
 		column->has_synonym |= !column->has_match;
 	}
 	mapper_release(&m);
@@ -453,8 +453,8 @@ struct str filter_drops_json(struct arena *a, const struct input *input, struct 
 		if (!column->n_rows)
 			continue;
 		if (!text.n)
-			json_open(&o, NULL, '[');
-		json_open(&o, NULL, '{');
+			json_open(&o, nullptr, '[');
+		json_open(&o, nullptr, '{');
 		json_put_str(&o, "column", input->filter[i].column);
 		json_put_int(&o, "rows", column->n_rows);
 		qsort(column->value, (size_t)n, sizeof(*column->value), most_rows_first);
@@ -462,8 +462,8 @@ struct str filter_drops_json(struct arena *a, const struct input *input, struct 
 		for (int k = 0; k < n && k < NAMED_MAX; k++) {
 			const struct dropped_value *value = &column->value[k];
 
-			json_open(&o, NULL, '{');
-			json_put_str(&o, "value", str_c(*value->text ? value->text : NULL));
+			json_open(&o, nullptr, '{');
+			json_put_str(&o, "value", str_c(*value->text ? value->text : nullptr));
 			json_put_int(&o, "rows", value->n_rows);
 			json_close(&o, '}');
 			n_others -= value->n_rows;
@@ -473,7 +473,7 @@ struct str filter_drops_json(struct arena *a, const struct input *input, struct 
 		json_close(&o, '}');
 	}
 	if (!text.n)
-		return str_c(NULL);
+		return str_c(nullptr);
 	json_close(&o, ']');
 	return arena_take(a, &text);
 }
@@ -498,11 +498,11 @@ static bool has_aged(struct mapper *m, const struct filter_condition *c,
 	struct filter_condition ahead = *c;
 
 	if (c->days == DAYS_RISING)
-		ahead.test.at_least = str_c(NULL);
+		ahead.test.at_least = str_c(nullptr);
 	else
-		ahead.test.at_most = str_c(NULL);
+		ahead.test.at_most = str_c(nullptr);
 	return c->days && predicate_has_bounds(&ahead.test) &&
-	       test_predicate(m, &ahead, row, cell, NULL) == TRUTH_FALSE;
+	       test_predicate(m, &ahead, row, cell, nullptr) == TRUTH_FALSE;
 }
 
 static void add_finding(struct mapper *m, int i, struct cell cell, enum truth truth,
@@ -590,7 +590,7 @@ static void filter_hidden_row(struct mapper *m, const struct filter_survey *surv
 {
 	uint32_t failed = m->findings.failed;
 
-	filter_row(m, survey, row, context, NULL, &(struct err){0});
+	filter_row(m, survey, row, context, nullptr, &(struct err){0});
 	for (int k = 0; k < m->input->n_filter; k++)
 		failed |= (uint32_t)context[k].refuses << k;
 	m->findings.failed = failed;
@@ -664,7 +664,7 @@ enum filter_verdict filter_rows(struct arena *scratch, const struct input *input
 
 		row[i].is_dropped = own == FILTER_DROP;
 		row[i].why_dropped =
-			row[i].is_dropped ? arena_str(scratch, str_c(problem.text)).p : NULL;
+			row[i].is_dropped ? arena_str(scratch, str_c(problem.text)).p : nullptr;
 		row[i].is_marked = filter_is_only_marked(input, &m.findings);
 		m.findings.failed |= failed_above;
 		if (verdict == FILTER_INVALID) /* the other rows are read only for an opt-out */
@@ -698,7 +698,7 @@ bool mapper_filter(struct mapper *m)
 {
 	struct context none[FILTER_CONDITIONS_MAX] = {0};
 	struct err why;
-	const enum filter_verdict verdict = filter_row(m, NULL, NULL, none, NULL, &why);
+	const enum filter_verdict verdict = filter_row(m, nullptr, nullptr, none, nullptr, &why);
 
 	if (verdict == FILTER_DROP || (verdict == FILTER_INVALID && m->reason == DEAD_NONE))
 		err_copy(m->err, ST_INVALID, &why);

@@ -122,20 +122,20 @@ enum yes_no filter_answer(struct arena *scratch, struct str text, enum yes_no re
 	/* clang-format off */
 	static const char *const affirming[] = {
 		"granted", "given", "accepted", "agreed", "signed", "confirmed", "sent", "erteilt",
-		"accordé", "accepté", "otorgado", "aceptado", "済", "済み", NULL};
+		"accordé", "accepté", "otorgado", "aceptado", "済", "済み", nullptr};
 	static const char *const allowing[] = {
 		"subscribed", "opted in", "opted_in", "opt-in", "opt_in", "consented", "angemeldet",
-		"abonné", "suscrito", "同意", "同意する", "同意済み", NULL};
+		"abonné", "suscrito", "同意", "同意する", "同意済み", nullptr};
 	static const char *const refusing[] = {
 		"unsubscribed", "opted out", "opted_out", "opt-out", "opt_out", "do not contact",
 		"denied", "declined", "refused", "revoked", "withdrawn", "abgemeldet", "abgelehnt",
 		"widerrufen", "désabonné", "refusé", "retiré", "baja", "denegado", "revocado",
-		"配信停止", "停止", "拒否", "不同意", "同意しない", NULL};
+		"配信停止", "停止", "拒否", "不同意", "同意しない", nullptr};
 	/* clang-format on */
 	struct variable boolean = {0};
 
 	if (value_read(scratch, &(struct value_spec){.type = VARIABLE_BOOLEAN}, text,
-		       &(struct value_context){0}, &boolean, NULL))
+		       &(struct value_context){0}, &boolean, nullptr))
 		return str_is(boolean.value, "true") ? ANSWER_YES : ANSWER_NO;
 	if (!refusal)
 		return ANSWER_NONE;
@@ -206,7 +206,7 @@ static bool lists_only_answers(struct arena *scratch, const struct predicate *p)
 /* "Y" may be a fare class, and "NO" a country, so only these stand for their other spellings. */
 static bool lists_yes(const struct predicate *p)
 {
-	static const char *const yes[] = {"yes", "ja", "oui", "sí", "はい", NULL};
+	static const char *const yes[] = {"yes", "ja", "oui", "sí", "はい", nullptr};
 
 	for (int i = 0; i < p->n_value; i++)
 		if (str_among(p->value[i], yes) >= 0)

@@ -26,7 +26,7 @@ static bool may_date_tell(const struct format_findings *found, struct str format
 {
 	char *rest;
 	const long first = strtol(cell, &rest, 10);
-	const long second = *rest ? strtol(rest + 1, NULL, 10) : 0;
+	const long second = *rest ? strtol(rest + 1, nullptr, 10) : 0;
 
 	if (!*cell || (rest - cell == YEAR_DIGITS && *rest == '-')) /* ISO 8601 */
 		return false;
@@ -169,7 +169,7 @@ static const char *order_of(const struct column_mark *c)
 {
 	if (c->dates.is_day_first != c->dates.is_month_first)
 		return c->dates.is_day_first ? "dmy" : "mdy";
-	return c->needs_order && !c->dates.is_day_first && !c->dates.is_ambiguous ? "dmy" : NULL;
+	return c->needs_order && !c->dates.is_day_first && !c->dates.is_ambiguous ? "dmy" : nullptr;
 }
 
 void format_survey_end_marks(struct format_survey *survey)
@@ -235,7 +235,7 @@ static void add_value(const struct place *at, const struct declaration *d,
 	if (at->seeks_marks ? !lacks_format(d) : !is_open(at->survey, d))
 		return;
 	const struct json *value = mapper_value(at->m, object, path);
-	const struct json *list = d->n_member ? mapper_list(at->m, value) : NULL;
+	const struct json *list = d->n_member ? mapper_list(at->m, value) : nullptr;
 	struct place inside = *at;
 
 	inside.list = d;
@@ -260,8 +260,8 @@ static void add_row(struct place at, const struct input *input)
 
 	if (!input && json_get(object, "specversion")) /* a CloudEvent */
 		object = json_get(object, "data");
-	const struct binding *chooser = input ? input_member(input, "profile") : NULL;
-	const struct json *name = chooser ? mapper_value(at.m, object, chooser->from) : NULL;
+	const struct binding *chooser = input ? input_member(input, "profile") : nullptr;
+	const struct json *name = chooser ? mapper_value(at.m, object, chooser->from) : nullptr;
 	const struct str named = content_text(at.m->a, input ? name : json_get(object, "profile"));
 
 	if (named.n && !str_eq(named, profile->name))
@@ -284,7 +284,7 @@ void format_survey_add(struct format_survey *survey, struct arena *scratch,
 {
 	if (!format_survey_is_open(survey))
 		return;
-	struct mapper m = {scratch, profile_describes_input(survey->profile) ? input : NULL,
+	struct mapper m = {scratch, profile_describes_input(survey->profile) ? input : nullptr,
 			   .row = row};
 
 	for (int i = 0; i < n_row; i++)
@@ -296,7 +296,7 @@ void format_survey_add_marks(struct format_survey *survey, struct arena *scratch
 			     const struct input *input, const struct json *row)
 {
 	const struct input_row own = {.object = row};
-	struct mapper m = {scratch, profile_describes_input(survey->profile) ? input : NULL,
+	struct mapper m = {scratch, profile_describes_input(survey->profile) ? input : nullptr,
 			   .row = &own};
 
 	add_row((struct place){survey, &m, .row = &own, .seeks_marks = true}, input);

@@ -73,7 +73,7 @@ static const struct json *if_readable(struct mapper *m, const struct binding *b,
 	if (!mapper_is_unreadable(value, &why))
 		return value;
 	mapper_reject(m, DEAD_out_of_range, b, &why);
-	return NULL;
+	return nullptr;
 }
 
 struct str mapper_content(struct mapper *m, const struct binding *b, const struct json *value)
@@ -81,28 +81,28 @@ struct str mapper_content(struct mapper *m, const struct binding *b, const struc
 	const struct job keeper = {.literal = m->input->literal, .n_literal = m->input->n_literal};
 
 	if (is_container(value))
-		return json_size(value) ? json_text(m->a, value) : str_c(NULL);
+		return json_size(value) ? json_text(m->a, value) : str_c(nullptr);
 	const struct str text = content_text(m->a, value);
 
-	return job_is_null(&keeper, b->name, text) ? str_c(NULL) : text_trim(text);
+	return job_is_null(&keeper, b->name, text) ? str_c(nullptr) : text_trim(text);
 }
 
 const struct json *mapper_value(struct mapper *m, const struct json *object, struct str from)
 {
-	return path_follow(m, (struct typed_json){object, NULL}, from, NULL).value;
+	return path_follow(m, (struct typed_json){object, nullptr}, from, nullptr).value;
 }
 
 const struct json *mapper_value_at(struct mapper *m, const struct input_row *row, struct str column)
 {
 	if (m->find_in_event)
 		return m->find_in_event(m, &(struct binding){column, .from = column});
-	return path_follow(m, (struct typed_json){row->object, NULL}, column, NULL).value;
+	return path_follow(m, (struct typed_json){row->object, nullptr}, column, nullptr).value;
 }
 
 struct str mapper_reference(struct mapper *m, struct str name, const struct input_row *row)
 {
 	const struct binding *b =
-		name.p ? str_row(name, m->input->binding, m->input->n_binding) : NULL;
+		name.p ? str_row(name, m->input->binding, m->input->n_binding) : nullptr;
 	struct str code = {0};
 
 	while (b && !(code = mapper_content(m, b, mapper_value_at(m, row, b->from))).p &&
@@ -117,7 +117,7 @@ static struct str meaning_in(struct mapper *m, const struct binding *b, const st
 	const struct json *value = mapper_value(m, row->object, b->from);
 
 	if (!b->declaration || b->declaration->n_member || is_container(value))
-		return str_c(NULL);
+		return str_c(nullptr);
 	const struct value_spec *spec = &b->declaration->value;
 	const struct value_context context = {STR("en"),
 					      mapper_reference(m, spec->currency_from, row),
@@ -128,7 +128,7 @@ static struct str meaning_in(struct mapper *m, const struct binding *b, const st
 
 	if (!value_read(m->a, spec, content_text(m->a, value), &context, &v, &unused) ||
 	    v.doubt == VALUE_LONE_POINT)
-		return str_c(NULL);
+		return str_c(nullptr);
 	return v.exact.p ? v.exact : v.value;
 }
 
@@ -152,7 +152,7 @@ static bool find_among(struct mapper *m, const struct binding *b, bool is_droppe
 		if (row->is_dropped != is_dropped)
 			continue;
 		const struct json *value = mapper_value(m, row->object, b->from);
-		const struct str content = m->n_row > 1 ? mapper_content(m, b, value) : str_c(NULL);
+		const struct str content = m->n_row > 1 ? mapper_content(m, b, value) : str_c(nullptr);
 
 		if (first.p && content.p && !str_eq(first, content) &&
 		    !means_the_same(m, b, first_row, row))
@@ -177,7 +177,7 @@ static bool find_among(struct mapper *m, const struct binding *b, bool is_droppe
 static bool find_agreed(struct mapper *m, const struct binding *b, const struct json **out,
 			struct err *why)
 {
-	*out = NULL;
+	*out = nullptr;
 	if (!find_among(m, b, false, out, why))
 		return false;
 	return (m->n_row == 1 && *out) || mapper_content(m, b, *out).p ||
@@ -212,13 +212,13 @@ static struct str find_text(struct mapper *m, const struct binding *b, bool is_r
 	else if (mapper_content(m, b, value).p)
 		return text;
 	else if (!is_required)
-		return str_c(NULL);
+		return str_c(nullptr);
 	else if (text.n && text_trim(text).n)
 		err_set(&why, ST_INVALID, "\"%s\" is treated as a missing value", text.p);
 	else
 		reason = ERR_CODE(&why, DEAD_missing_field, "no_value", "has no value");
 	mapper_reject(m, reason, b, &why);
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 /* Several values are joined by ':'. Escaping keeps ("a:b", "c") apart from ("a", "b:c"). */
@@ -233,7 +233,7 @@ struct str mapper_id(struct mapper *m)
 		if (b->kind != BINDING_MEMBER || !str_is(b->name, "id"))
 			continue;
 		part = find_text(m, b, true);
-		is_complete &= part.p != NULL;
+		is_complete &= part.p != nullptr;
 		if (n++ > 0)
 			buf_putc(&joined, ':');
 		for (size_t i = 0; part.p && i < part.n; i++) {
@@ -244,15 +244,15 @@ struct str mapper_id(struct mapper *m)
 	}
 	const struct str all = arena_take(m->a, &joined);
 
-	return !is_complete ? str_c(NULL) : n > 1 ? all : part;
+	return !is_complete ? str_c(nullptr) : n > 1 ? all : part;
 }
 
 static void put_member(struct mapper *m, const struct binding *b)
 {
 	/* For these, the job's parser decides what a null marker means, and reports it. */
-	static const char *const keeps_markers[] = {"task", "language", "source", "draft", NULL};
+	static const char *const keeps_markers[] = {"task", "language", "source", "draft", nullptr};
 	static const char *const trimmed[] = {"task",	   "language", "profile", "stakes",
-					      "not_after", "revision", NULL};
+					      "not_after", "revision", nullptr};
 	/* An event without its data subject could not be erased. */
 	struct str text = find_text(m, b, m->find_in_event && str_is(b->name, "data_subject"));
 	int64_t number;
@@ -297,7 +297,7 @@ const struct json *mapper_list(struct mapper *m, const struct json *value)
 {
 	if (json_kind(value) == JSON_STRING && str_starts(str_trim(json_str(value)), "["))
 		value = mapper_parse(m, json_str(value));
-	return json_kind(value) == JSON_ARRAY ? value : NULL;
+	return json_kind(value) == JSON_ARRAY ? value : nullptr;
 }
 
 /* @value is a text, or an object with `text` and perhaps `id`, `title` and `first_page`. Any other
@@ -315,7 +315,7 @@ static bool put_source(struct mapper *m, const struct binding *b, struct str id,
 
 	if (!content.p)
 		return false;
-	json_open(&m->job, NULL, '{');
+	json_open(&m->job, nullptr, '{');
 	json_put_str(&m->job, "id", own_id.n ? own_id : id);
 	/* Trimming would take away blank pages, and so renumber the others. */
 	json_put_str(&m->job, "text", str_has(whole, "\f") ? whole : content);
@@ -403,11 +403,11 @@ static void put_item(struct mapper *m, const struct declaration *list, const str
 	const struct declaration *member = list->member;
 
 	if (json_kind(item) != JSON_OBJECT || (!member->name.n && !member->from.p)) {
-		put_trimmed(&m->job, NULL, item);
+		put_trimmed(&m->job, nullptr, item);
 	} else if (!member->name.n) {
-		put_trimmed(&m->job, NULL, mapper_value(m, item, member->from));
+		put_trimmed(&m->job, nullptr, mapper_value(m, item, member->from));
 	} else {
-		json_open(&m->job, NULL, '{');
+		json_open(&m->job, nullptr, '{');
 		for (; member < list->member + list->n_member; member++)
 			put_trimmed(&m->job, member->name.p,
 				    mapper_value(m, item,
@@ -431,14 +431,14 @@ static bool differs_by_item(struct mapper *m, const struct binding *b)
 	const struct json *unused;
 
 	return b->declaration && b->declaration->is_implied && is_in_list(m->input, b->from) &&
-	       !find_agreed(m, b, &unused, NULL);
+	       !find_agreed(m, b, &unused, nullptr);
 }
 
 static void put_variable(struct mapper *m, const struct binding *b)
 {
-	const struct json *value = differs_by_item(m, b) ? NULL : find(m, b);
+	const struct json *value = differs_by_item(m, b) ? nullptr : find(m, b);
 	const struct json *list =
-		b->declaration && b->declaration->n_member ? mapper_list(m, value) : NULL;
+		b->declaration && b->declaration->n_member ? mapper_list(m, value) : nullptr;
 
 	if (!list) {
 		put_trimmed(&m->job, b->name.p, value);
@@ -460,21 +460,21 @@ static struct str item_of_row(struct mapper *m, const struct binding *first, con
 	bool has_value = false;
 
 	if (is_object)
-		json_open(&o, NULL, '{');
+		json_open(&o, nullptr, '{');
 	for (int i = 0; i < first->list->n_member; i++) {
-		const struct json *value = is_read[i] ? mapper_value(m, row, first[i].from) : NULL;
+		const struct json *value = is_read[i] ? mapper_value(m, row, first[i].from) : nullptr;
 
 		if (!mapper_content(m, &first[i], if_readable(m, &first[i], value)).p)
 			continue;
 		has_value |= !first[i].declaration->is_implied;
 		(trims ? put_trimmed
-		       : put_value)(&o, is_object ? first[i].declaration->name.p : NULL, value);
+		       : put_value)(&o, is_object ? first[i].declaration->name.p : nullptr, value);
 	}
 	if (is_object)
 		json_close(&o, '}');
 	const struct str item = arena_take(m->a, &text);
 
-	return has_value ? item : str_c(NULL);
+	return has_value ? item : str_c(nullptr);
 }
 
 static void put_rows_as_list(struct mapper *m, const struct binding *first)
@@ -500,7 +500,7 @@ static void put_rows_as_list(struct mapper *m, const struct binding *first)
 				continue;
 			n++;
 		}
-		json_put_raw(&m->job, NULL, item);
+		json_put_raw(&m->job, nullptr, item);
 	}
 	json_close(&m->job, ']');
 }
@@ -512,10 +512,10 @@ struct str mapper_write(struct mapper *m)
 	struct buf text = BUF(JOB_BYTES_MAX);
 
 	m->job = (struct json_out){.buf = &text};
-	json_open(&m->job, NULL, '{');
+	json_open(&m->job, nullptr, '{');
 	json_put_optional(&m->job, "id", mapper_id(m));
 	if (m->fixed.n)
-		json_put_raw(&m->job, NULL, m->fixed);
+		json_put_raw(&m->job, nullptr, m->fixed);
 	put_members(m);
 	if (m->input->n_literal)
 		json_put_strs(&m->job, "literal", m->input->literal, m->input->n_literal);
@@ -532,7 +532,7 @@ struct str mapper_write(struct mapper *m)
 		return arena_take(m->a, &text);
 	buf_release(&text);
 	m->reason = ERR_SET(m->err, DEAD_too_large, "the job is over %d MiB", JOB_BYTES_MAX >> 20);
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 enum dead_reason input_job(struct arena *a, const struct input *input, const struct input_row *row,
@@ -548,7 +548,7 @@ enum dead_reason input_job(struct arena *a, const struct input *input, const str
 /* Appends the keys that put_source() leaves out of @item. */
 static void put_unread_keys(struct buf *out, const struct json *item)
 {
-	static const char *const read[] = {"id", "text", "title", "first_page", NULL};
+	static const char *const read[] = {"id", "text", "title", "first_page", nullptr};
 	const struct json *value;
 	struct str key;
 
@@ -565,7 +565,7 @@ struct str input_sources_note(struct arena *a, const struct input *input, const 
 
 	EACH_BINDING(b, input) {
 		const struct json *list =
-			binding_is_source(b) ? mapper_list(&m, find(&m, b)) : NULL;
+			binding_is_source(b) ? mapper_list(&m, find(&m, b)) : nullptr;
 
 		if (json_size(list) > 1)
 			put_unread_keys(&keys, json_item(list, 0));
@@ -599,12 +599,12 @@ struct str input_row_id(struct arena *a, const struct input *input, const struct
 struct str input_identity(struct arena *a, const struct input *input, const struct input_row *row,
 			  int n_row)
 {
-	static const char *const members[] = {"source", "profile", "batch", NULL};
+	static const char *const members[] = {"source", "profile", "batch", nullptr};
 	struct buf text = BUF(4 * MESSAGE_BYTES_MAX);
 	struct mapper m = {a, input, row, n_row, .job.buf = &text, .reason = DEAD_NONE};
 	const struct str id = mapper_id(&m);
 
-	json_open(&m.job, NULL, '{');
+	json_open(&m.job, nullptr, '{');
 	json_put_optional(&m.job, "id", id);
 	EACH_BINDING(b, input)
 		if (b->kind == BINDING_MEMBER && str_among(b->name, members) >= 0)
@@ -638,7 +638,7 @@ static void put_sorted(struct arena *a, struct json_out *o, const char *key,
 	qsort(item, n, sizeof(*item), in_natural_order);
 	json_open(o, key, '[');
 	for (size_t i = 0; i < n; i++)
-		json_put_raw(o, NULL, str_c(item[i]));
+		json_put_raw(o, nullptr, str_c(item[i]));
 	json_close(o, ']');
 }
 
@@ -658,12 +658,12 @@ struct str input_sort_items(struct arena *a, const struct input *input, struct s
 	struct message m;
 	struct str name;
 
-	if (message_read(a, &(struct record){.value = message}, &m, NULL) != DEAD_NONE)
+	if (message_read(a, &(struct record){.value = message}, &m, nullptr) != DEAD_NONE)
 		return message;
 	const struct json *variables = json_get(m.body, "variables");
 	const bool is_object = json_kind(variables) == JSON_OBJECT;
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	for (size_t i = 0; is_object && json_member(variables, i, &name, &value); i++) {
 		const char *key = arena_str(a, name).p;
 
@@ -676,5 +676,5 @@ struct str input_sort_items(struct arena *a, const struct input *input, struct s
 	json_free(m.doc);
 	const struct str sorted = arena_take(a, &text);
 
-	return message_with_members(a, message, (const char *const[]){"variables", NULL}, &sorted);
+	return message_with_members(a, message, (const char *const[]){"variables", nullptr}, &sorted);
 }

@@ -27,7 +27,7 @@ struct event {
 /* An event cannot choose where its job belongs. */
 static bool is_left_to_profile(const struct input *own, const struct binding *b)
 {
-	static const char *const fixed[] = {"profile", "source", "batch", "revision", NULL};
+	static const char *const fixed[] = {"profile", "source", "batch", "revision", nullptr};
 
 	if (b->kind == BINDING_MEMBER)
 		return str_among(b->name, fixed) < 0 && !input_member(own, b->name.p);
@@ -114,7 +114,7 @@ static const char *encoding_error(const struct event *e, const struct value_spec
 	    is_encoded_decimal(value, text))
 		return "is not a number; in Debezium, set value.converter.schemas.enable=true or "
 		       "decimal.handling.mode=string";
-	return NULL;
+	return nullptr;
 }
 
 /* The columns of a profile describe a row, which Debezium and CloudEvents put in an envelope. */
@@ -149,7 +149,7 @@ static bool follow(struct event *e, const struct binding *b, struct typed_json *
 static const struct json *find_in_event(struct mapper *m, const struct binding *b)
 {
 	struct event *e = (struct event *)m;
-	const struct declaration *list, *declared = NULL;
+	const struct declaration *list, *declared = nullptr;
 	struct typed_json found;
 	struct err why;
 
@@ -164,11 +164,11 @@ static const struct json *find_in_event(struct mapper *m, const struct binding *
 
 	const char *error = json_kind(found.schema) == JSON_NULL
 				    ? encoding_error(e, &declared->value, found.value)
-				    : NULL;
+				    : nullptr;
 
 	if (error)
 		mapper_reject(m, ERR_SET(&why, DEAD_wrong_type, "%s", error), b, &why);
-	return error ? NULL : found.value;
+	return error ? nullptr : found.value;
 }
 
 /* ---- skipping ---- */
@@ -179,7 +179,7 @@ static struct str operation_of(struct arena *a, const struct json *change)
 	const bool is_envelope =
 		json_kind(json_get(change, "source")) == JSON_OBJECT || json_get(change, "before");
 
-	return is_envelope ? content_text(a, json_get(change, "op")) : str_c(NULL);
+	return is_envelope ? content_text(a, json_get(change, "op")) : str_c(nullptr);
 }
 
 /* Debezium marks a deletion in its envelope. Its transformation ExtractNewRecordState removes that,
@@ -199,7 +199,7 @@ static bool is_deletion(const struct event *e)
 /* Debezium's delete, truncate and message events have no row in `after`. */
 static bool is_row_gone(const struct event *e)
 {
-	static const char *const operations[] = {"d", "t", "m", NULL};
+	static const char *const operations[] = {"d", "t", "m", nullptr};
 	const struct binding *id = input_member(e->mapper.input, "id");
 	const struct json *after = json_get(e->payload.value, "after");
 	struct str op;
@@ -264,7 +264,7 @@ static enum mapping_verdict write_job(struct event *e, struct mapping_result *ou
 	if (!is_kept && !out->is_followed)
 		return MAPPING_SKIP;
 	if (!is_kept) {
-		m->err = NULL; /* it says why the row is dropped */
+		m->err = nullptr; /* it says why the row is dropped */
 		out->dropped = mapper_write(m);
 		return MAPPING_FILTERED;
 	}
@@ -295,7 +295,7 @@ static bool describes_change(struct str pointer)
 /* An id with anything else, such as a position in the log, identifies one change of a row. */
 static bool identifies_row(struct str pointer)
 {
-	static const char *const tables[] = {"/source/db", "/source/schema", "/source/table", NULL};
+	static const char *const tables[] = {"/source/db", "/source/schema", "/source/table", nullptr};
 
 	return str_starts(pointer, "/after/") || str_among(pointer, tables) >= 0;
 }
@@ -396,7 +396,7 @@ static struct str find_mismatch(struct event *e)
 	digest_end(d, sha);
 	if (n_failed > n_marks)
 		return arena_hex(m->a, sha, SHA_BYTES);
-	return str_c(n_marks ? "marked" : NULL);
+	return str_c(n_marks ? "marked" : nullptr);
 }
 
 /* Returns the id in `before` or in the row, without recording an error. */
@@ -405,8 +405,8 @@ static struct str find_id(const struct event *e, bool reads_before)
 	struct event other = *e;
 
 	other.reads_before = reads_before;
-	other.mapper.err = NULL;
-	other.mapper.parsed = NULL;
+	other.mapper.err = nullptr;
+	other.mapper.parsed = nullptr;
 	const struct str id = mapper_id(&other.mapper);
 
 	mapper_release(&other.mapper);

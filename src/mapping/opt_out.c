@@ -54,9 +54,9 @@ struct str opt_out_recipients(struct arena *a, const struct profile *profile, st
 			      struct job *job)
 {
 	struct search search = {a, .lines = BUF(MESSAGE_BYTES_MAX)};
-	struct str to = profile->send ? profile->send->to : str_c(NULL);
+	struct str to = profile->send ? profile->send->to : str_c(nullptr);
 	struct placeholder placeholder;
-	const enum dead_reason unused = job_read(a, &(struct record){.value = message}, job, NULL);
+	const enum dead_reason unused = job_read(a, &(struct record){.value = message}, job, nullptr);
 
 	(void)unused;
 	variables_select(a, job, profile);
@@ -71,7 +71,7 @@ struct str opt_out_recipients(struct arena *a, const struct profile *profile, st
 	}
 	const struct str lines = arena_take(a, &search.lines);
 
-	return lines.n ? lines : str_c(NULL);
+	return lines.n ? lines : str_c(nullptr);
 }
 
 struct str opt_out_addresses(struct arena *a, const struct profile *profile, struct str message)

@@ -21,8 +21,8 @@ const struct json *mapper_parse(struct mapper *m, struct str text)
 {
 	struct parsed parsed = {.next = m->parsed};
 
-	if (json_read_exact(text, &parsed.doc, NULL) != JSON_OK)
-		return NULL;
+	if (json_read_exact(text, &parsed.doc, nullptr) != JSON_OK)
+		return nullptr;
 	m->parsed = memcpy(arena_alloc(m->a, sizeof(parsed)), &parsed, sizeof(parsed));
 	return parsed.doc;
 }
@@ -112,9 +112,9 @@ static struct typed_json step_by_path(struct mapper *m, struct typed_json at, st
 static struct typed_json decode(struct mapper *m, struct typed_json typed, struct err *why)
 {
 	struct buf text = BUF(JOB_BYTES_MAX);
-	const bool is_decoded = connect_put(&(struct json_out){.buf = &text}, NULL, typed, why);
+	const bool is_decoded = connect_put(&(struct json_out){.buf = &text}, nullptr, typed, why);
 
-	typed.value = is_decoded && !text.full ? mapper_parse(m, buf_view(&text)) : NULL;
+	typed.value = is_decoded && !text.full ? mapper_parse(m, buf_view(&text)) : nullptr;
 	if (is_decoded && !typed.value)
 		err_set(why, ST_INVALID, "the value is too large for a job");
 	buf_release(&text);
@@ -136,7 +136,7 @@ struct typed_json path_follow(struct mapper *m, struct typed_json at, struct str
 		if (!path.n)
 			return m->find_in_event ? decode(m, at, why) : at;
 		if (is_string) /* a JSON column arrives as text */
-			at = (struct typed_json){mapper_parse(m, json_str(at.value)), NULL};
+			at = (struct typed_json){mapper_parse(m, json_str(at.value)), nullptr};
 		at = is_pointer ? step_by_pointer(m->a, at, &path) : step_by_path(m, at, &path);
 	}
 	return at;

@@ -28,7 +28,7 @@ static const struct job_variable *variable_of(struct revision revision, struct s
 /* An event has the value as it was submitted, unless it is computed. */
 static struct str submitted_value(const struct job_variable *v)
 {
-	return variable_formula(v).p ? str_c(NULL) : v->original;
+	return variable_formula(v).p ? str_c(nullptr) : v->original;
 }
 
 /* Formatting may hide a difference that a link or an event shows. */
@@ -105,7 +105,7 @@ static struct str unmatched_field(const struct answer *output, const struct answ
 		    !str_eq(answer_part(output, name), answer_part(other, name)))
 			return name;
 	}
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 /* An approval of a typed text is for its JSON, byte for byte. */
@@ -122,7 +122,7 @@ static void compare_fields(struct arena *a, struct revision approved, struct rev
 {
 	const struct answer old = output_render(a, approved.profile, approved.job, &approved.text);
 	const struct answer new = output_render(a, later.profile, later.job, &later.text);
-	struct str name = str_c(NULL);
+	struct str name = str_c(nullptr);
 
 	if (is_other_value(&approved.text, &later.text) || is_other_value(&old, &new)) {
 		name = STR_OF("text");
@@ -244,10 +244,10 @@ static bool counted_in_0_4_0(const struct approval_gap *gap, struct revision app
 const char *approval_verify(struct arena *a, struct str json)
 {
 	struct json *row = json_or_null(json);
-	const struct revision approved = revision_read(a, NULL, json_get(row, "approved_job"));
-	const struct revision later = revision_read(a, NULL, json_get(row, "job"));
+	const struct revision approved = revision_read(a, nullptr, json_get(row, "approved_job"));
+	const struct revision later = revision_read(a, nullptr, json_get(row, "job"));
 	const struct approval_gaps gaps = approval_find_gaps(a, approved, later);
-	const char *error = NULL;
+	const char *error = nullptr;
 
 	for (int i = 0; i < gaps.n && !error; i++) {
 		if (member_bool(row, "is_of_0_4_0") &&

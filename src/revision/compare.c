@@ -30,12 +30,12 @@ static struct str visible_values(struct arena *a, struct revision revision)
 {
 	const struct job *job = revision.job;
 	const struct job_spec *spec = &job->spec;
-	const int n_variable = spec->n_variable - (job->today_variable != NULL); /* it is last */
+	const int n_variable = spec->n_variable - (job->today_variable != nullptr); /* it is last */
 	struct digest *digest = digest_begin("draftmill/visible/1");
 	struct variable *sorted = arena_array(a, struct variable, n_variable);
 	uint8_t *sha = arena_alloc(a, SHA_BYTES);
 
-	digest_bytes(digest, spec->task.p == revision.profile->task.p ? str_c(NULL) : spec->task);
+	digest_bytes(digest, spec->task.p == revision.profile->task.p ? str_c(nullptr) : spec->task);
 	digest_bytes(digest, spec->locale.p ? spec->locale : STR_OF("en"));
 	add_texts(digest, spec->constraint, spec->n_constraint);
 	for (int i = 0; i < spec->n_source; i++) {
@@ -75,7 +75,7 @@ static struct str html_of(struct arena *a, struct revision revision, const struc
 
 	if (!revision.profile->send ||
 	    !email_compose(a, revision.profile, revision.job, output, &email, &unused))
-		return str_c(NULL);
+		return str_c(nullptr);
 	return email.html;
 }
 
@@ -177,7 +177,7 @@ static struct answer typed_text_for(struct arena *a, const struct answer *text,
 		struct buf json = BUF(SIZE_MAX / 2);
 		struct json_out o = {.buf = &json};
 
-		json_open(&o, NULL, '{');
+		json_open(&o, nullptr, '{');
 		for (const struct field *f = text->field; f < text->field + text->n_field; f++)
 			json_put_pair(&o, f->name, field_text(f, text->text));
 		json_close(&o, '}');

@@ -65,7 +65,7 @@ static const struct profile *profile_of(struct arena *a, struct profiles *profil
 	return hex_read(member_str(job, "profile_sha"), sha, SHA_BYTES) &&
 			       profiles_pinned(profiles, sha, version, &profile, &unused) == ST_OK
 		       ? profile
-		       : NULL;
+		       : nullptr;
 }
 
 /* An edit that was made through SQL has its members in another order. */
@@ -81,13 +81,13 @@ static struct answer stored_text(struct arena *a, const struct profile *profile,
 struct revision revision_read(struct arena *a, struct profiles *profiles, const struct json *stored)
 {
 	const bool is_erased = !member_str(stored, "payload").p;
-	const struct profile *profile = is_erased ? NULL : profile_of(a, profiles, stored);
+	const struct profile *profile = is_erased ? nullptr : profile_of(a, profiles, stored);
 	struct job *job = arena_alloc(a, sizeof(*job));
 	struct answer text = {0};
 	struct err unused;
 
 	if (!profile || !query_load_job(a, stored, profile, job, &unused))
-		return (struct revision){.job = NULL};
+		return (struct revision){.job = nullptr};
 	if (member_str(stored, "body").p)
 		text = stored_text(a, profile, stored);
 	else if (kept_has_text(job)) /* a person's edit counts before a worker gets to it */
@@ -176,7 +176,7 @@ static void take_over(struct arena *a, const struct kept *planned, struct curren
 		out->standing.review_note = read.review_note;
 	}
 	if (planned->plan != PLAN_review)
-		out->standing.review_reason = str_c(NULL);
+		out->standing.review_reason = str_c(nullptr);
 	if (planned->plan != PLAN_write)
 		out->text = kept_text(a, planned, out->profile);
 	out->text.calculations.are_required = planned->calculations.n > 0;

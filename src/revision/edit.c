@@ -28,7 +28,7 @@ static struct str newly_failed(struct arena *a, const struct current_text *curre
 		if (i == before.n)
 			return now->check->name;
 	}
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 /* Whether a held text may stay held after words are replaced in it. Nobody reads it, so that must
@@ -53,7 +53,7 @@ static bool apply_edit(struct arena *a, const struct current_text *before, bool 
 {
 	const struct profile *profile = before->profile;
 	const bool was_read = change->cause == KEPT_BY_edit;
-	const struct str override = was_read ? change->override : str_c(NULL);
+	const struct str override = was_read ? change->override : str_c(nullptr);
 	struct str figures;
 
 	if (!decision_check_edit(a, profile, &before->job, &before->text, &change->text, override,
@@ -101,7 +101,7 @@ struct kept *revision_plan_change(struct arena *a, const struct current_text *be
 	kept->plan = PLAN_review;
 	kept->approval = (struct approval){0};
 	if (change->cause != KEPT_BY_review)
-		return apply_edit(a, before, is_held, change, kept, refusal) ? kept : NULL;
+		return apply_edit(a, before, is_held, change, kept, refusal) ? kept : nullptr;
 	kept->sent_to_review_by = change->actor;
 	kept->review_note = change->note;
 	kept->review_reason = REASON(sent_to_review);

@@ -42,7 +42,7 @@ static struct str json_of(struct arena *a, const struct json *value)
 	struct buf text = BUF(2 * PAYLOAD_BYTES_MAX);
 
 	if (!value)
-		return str_c(NULL);
+		return str_c(nullptr);
 	json_print(value, &text);
 	return arena_take(a, &text);
 }
@@ -51,7 +51,7 @@ static struct str json_of(struct arena *a, const struct json *value)
 static bool set_member(struct comparison *c, struct str payload, const char *key, struct str value)
 {
 	const struct str message =
-		message_with_members(c->a, payload, (const char *const[]){key, NULL}, &value);
+		message_with_members(c->a, payload, (const char *const[]){key, nullptr}, &value);
 	const struct job *job = revision_bind(c->a, c->old.profile, message, c->old.job->today);
 
 	c->after = job ? job : c->after;
@@ -71,8 +71,8 @@ static void set_variable(struct comparison *c, const struct job *row, const char
 	struct json_out o = {.buf = &text};
 
 	if (!str_eq(json, json_of(c->a, json_get(all, name))) || payload.p != c->after->payload.p) {
-		json_open(&o, NULL, '{');
-		json_put_members(&o, all, (const char *const[]){name, NULL});
+		json_open(&o, nullptr, '{');
+		json_put_members(&o, all, (const char *const[]){name, nullptr});
 		if (value)
 			json_put_raw(&o, name, json);
 		json_close(&o, '}');
@@ -90,7 +90,7 @@ static void set_variables(struct comparison *c, const struct profile *profile, s
 {
 	struct job row;
 	const enum dead_reason unused =
-		job_read(c->a, &(struct record){.value = message}, &row, NULL);
+		job_read(c->a, &(struct record){.value = message}, &row, nullptr);
 
 	(void)unused;
 	variables_select(c->a, &row, profile);
@@ -103,7 +103,7 @@ static void set_variables(struct comparison *c, const struct profile *profile, s
 	for (size_t i = 0; i < json_size(old) && json_member(old, i, &name, &value); i++)
 		if (!json_get(new, name.p) &&
 		    (!profile->n_variable || str_row(name, profile->variable, profile->n_variable)))
-			set_variable(c, &row, arena_str(c->a, name).p, NULL);
+			set_variable(c, &row, arena_str(c->a, name).p, nullptr);
 	json_free(old);
 	json_free(new);
 }
@@ -111,11 +111,11 @@ static void set_variables(struct comparison *c, const struct profile *profile, s
 /* Returns false if the row's @message cannot be parsed. */
 static bool set_prose(struct comparison *c, struct str message)
 {
-	static const char *const keys[] = {"task", "sources", "draft", NULL};
+	static const char *const keys[] = {"task", "sources", "draft", nullptr};
 	struct message old = {0}, new = {0};
 	const bool is_read =
-		message_read(c->a, &(struct record){.value = message}, &new, NULL) == DEAD_NONE &&
-		message_read(c->a, &(struct record){.value = c->before->payload}, &old, NULL) ==
+		message_read(c->a, &(struct record){.value = message}, &new, nullptr) == DEAD_NONE &&
+		message_read(c->a, &(struct record){.value = c->before->payload}, &old, nullptr) ==
 			DEAD_NONE;
 
 	for (const char *const *key = keys; is_read && *key; key++) {
@@ -164,7 +164,7 @@ static struct str unreadable_value(const struct comparison *c, const struct job_
 		if (v->declaration->operand && v->declaration->operand[i])
 			return STR_OF("");
 	}
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 static struct str value_in(const struct job *job, struct str name)
@@ -204,15 +204,15 @@ static struct str replacement_of(const struct comparison *c, const struct job_va
 	const struct str new = value_in(c->after, old->typed.name);
 
 	if (unreadable.p) /* "742.99 net" is no amount, but the price is still the same */
-		return has_value_unlike(c, unreadable, STR_OF(""), old) ? str_c(NULL) : unreadable;
+		return has_value_unlike(c, unreadable, STR_OF(""), old) ? str_c(nullptr) : unreadable;
 	for (int i = 0; old->item >= 0 && i < c->after->n_variable; i++) {
 		const struct job_variable *other = &c->after->variable[i];
 
 		if (other->item >= 0 && str_eq(other->typed.value, old->typed.value) &&
 		    has_moved_to(c, old, other->item))
-			return str_c(NULL);
+			return str_c(nullptr);
 	}
-	return str_eq(text_fold(c->a, old->typed.value), text_fold(c->a, new)) ? str_c(NULL) : new;
+	return str_eq(text_fold(c->a, old->typed.value), text_fold(c->a, new)) ? str_c(nullptr) : new;
 }
 
 /* ---- what the draft states ---- */
@@ -365,7 +365,7 @@ static enum staleness compare(struct comparison *c, struct str payload,
 {
 	/* The record's headers may have carried the id. */
 	const struct str own =
-		message_with_members(c->a, payload, (const char *const[]){"id", KEPT_MEMBER, NULL},
+		message_with_members(c->a, payload, (const char *const[]){"id", KEPT_MEMBER, nullptr},
 				     (const struct str[]){json_quote(c->a, c->old.job->id), {0}});
 	uint8_t before[SHA_BYTES], after[SHA_BYTES];
 

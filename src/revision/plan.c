@@ -334,7 +334,7 @@ struct str reason_for_person(const struct kept *kept)
 	if (kept->sent_to_review_by.p)
 		return says_why && kept->plan != PLAN_write ? kept->review_reason
 							    : REASON(sent_to_review);
-	return kept->last_decision_no ? REASON(needs_approval) : str_c(NULL);
+	return kept->last_decision_no ? REASON(needs_approval) : str_c(nullptr);
 }
 
 /* Excerpts were chosen for the job's values, and are offsets in its sources. */
@@ -364,7 +364,7 @@ static void keep_text(struct arena *a, const struct change *c, struct kept *kept
 	kept->change_requests.text = request;
 	kept->changed_checks = changed_checks(a, c->before, c->later);
 	if (!has_same_sources(c))
-		kept->excerpts = str_c(NULL);
+		kept->excerpts = str_c(nullptr);
 	if (for_person.p || kept->plan != PLAN_review)
 		kept->review_reason = for_person;
 }
@@ -449,7 +449,7 @@ void revision_plan(struct arena *a, const struct current_text *before, enum kept
 		set_today(a, job, profile, current.job.today);
 	*kept = current.standing;
 	kept->cause = cause;
-	kept->actor = kept->login = str_c(NULL);
+	kept->actor = kept->login = str_c(nullptr);
 	apply_rules(&change, kept);
 	if (kept->plan != PLAN_write)
 		keep_text(a, &change, kept);
@@ -460,7 +460,7 @@ void revision_plan(struct arena *a, const struct current_text *before, enum kept
 	const bool is_same_case =
 		kept->referral.p && current.profile &&
 		has_same_visible_values(change.scratch, change.before, change.later);
-	const struct str excerpts = may_skip_reading(&change) ? kept->excerpts : str_c(NULL);
+	const struct str excerpts = may_skip_reading(&change) ? kept->excerpts : str_c(nullptr);
 
 	arena_free(change.scratch);
 	if (kept->plan != PLAN_write && kept_attach(a, job, kept)) {

@@ -18,10 +18,10 @@ const struct job *revision_bind(struct arena *a, const struct profile *profile, 
 	struct err unused;
 
 	if (job_read(a, &(struct record){.value = message}, job, &unused) != DEAD_NONE)
-		return NULL;
+		return nullptr;
 	job->today = today;
 	if (job_bind(a, job, profile, &unused) != DEAD_NONE)
-		return NULL;
+		return nullptr;
 	standard_choose(a, job, profile);
 	return job;
 }
@@ -60,7 +60,7 @@ static struct str normal_number(struct arena *a, struct str text)
 	struct decimal number;
 
 	if (!decimal_read(text, &number))
-		return str_c(NULL);
+		return str_c(nullptr);
 	decimal_put(&number, &normal);
 	return arena_take(a, &normal);
 }

@@ -44,7 +44,7 @@ struct comparison {
 bool unsent_counts_days(struct arena *a, const struct declaration *declared)
 {
 	static const char *const words[] = {"day",  "overdue", "dpd",  "tage", "verzug",
-					    "jour", "dias",    "días", "日",   NULL};
+					    "jour", "dias",    "días", "日",   nullptr};
 
 	if (!declared || declared->value.type != VARIABLE_NUMBER)
 		return false;
@@ -96,7 +96,7 @@ static const struct job_variable *variable_of(const struct job *job, struct str 
 /* A column such as "Age" does not say what it counts, but the draft may. */
 static bool is_printed_as_days(const struct comparison *c, const struct job_variable *v)
 {
-	static const char *const units[] = {" day", "-day", " tag", " jour", " día", "日", NULL};
+	static const char *const units[] = {" day", "-day", " tag", " jour", " día", "日", nullptr};
 
 	for (const char *const *unit = units; *unit; unit++)
 		if (str_has(c->text,
@@ -149,7 +149,7 @@ static bool has_changed(const struct comparison *c, struct str name)
 
 static bool has_key(struct occurrences all, struct str key)
 {
-	return str_row(key, all.item, all.n) != NULL;
+	return str_row(key, all.item, all.n) != nullptr;
 }
 
 static struct occurrences figures_of(const struct comparison *c, struct str text)
@@ -403,7 +403,7 @@ static enum unsent_verdict compare(struct comparison *c, const struct newer_row 
 	const struct str name = json_quote(c->a, row->profile->name);
 	/* The message of a dropped row has not got its defaults. */
 	const struct str message = message_with_members(
-		c->a, row->message, (const char *const[]){"profile", NULL}, &name);
+		c->a, row->message, (const char *const[]){"profile", nullptr}, &name);
 
 	c->profile = c->old.profile;
 	c->days = days_between(c->old.job->today, row->today);

@@ -120,7 +120,7 @@ static void *run(void *connection)
 		}
 	}
 	pthread_mutex_unlock(lock);
-	return NULL;
+	return nullptr;
 }
 
 void connection_start(struct connection *c, struct switchboard *board,
@@ -133,9 +133,9 @@ void connection_start(struct connection *c, struct switchboard *board,
 	smtp_be_patient(c->smtp, &board->is_stopping);
 	sigfillset(&all);
 	pthread_sigmask(SIG_BLOCK, &all, &before);
-	if (pthread_create(&c->thread, NULL, run, c) != 0)
+	if (pthread_create(&c->thread, nullptr, run, c) != 0)
 		BUG("cannot start a thread");
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	pthread_sigmask(SIG_SETMASK, &before, nullptr);
 }
 
 void connection_stop(struct connection *c)
@@ -143,6 +143,6 @@ void connection_stop(struct connection *c)
 	pthread_mutex_lock(&c->board->lock);
 	connection_set(c, CONNECTION_CLOSING);
 	pthread_mutex_unlock(&c->board->lock);
-	pthread_join(c->thread, NULL);
+	pthread_join(c->thread, nullptr);
 	smtp_free(c->smtp);
 }

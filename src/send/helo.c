@@ -25,7 +25,7 @@ static void find_full_name(void)
 
 	gethostname(full_name, sizeof(full_name) - 1);
 	if (!is_full_name(str_c(full_name)) &&
-	    getaddrinfo(full_name, NULL, &(struct addrinfo){.ai_flags = AI_CANONNAME}, &found) ==
+	    getaddrinfo(full_name, nullptr, &(struct addrinfo){.ai_flags = AI_CANONNAME}, &found) ==
 		    0) {
 		snprintf(full_name, sizeof(full_name), "%s", found->ai_canonname);
 		freeaddrinfo(found);
@@ -43,15 +43,15 @@ static const char *literal_toward(struct arena *a, const struct addrinfo *relay)
 	char text[NI_MAXHOST];
 
 	if (fd < 0)
-		return NULL;
+		return nullptr;
 	const bool is_found = connect(fd, relay->ai_addr, relay->ai_addrlen) == 0 &&
 			      getsockname(fd, (struct sockaddr *)&own, &n) == 0 &&
-			      getnameinfo((struct sockaddr *)&own, n, text, sizeof(text), NULL, 0,
+			      getnameinfo((struct sockaddr *)&own, n, text, sizeof(text), nullptr, 0,
 					  NI_NUMERICHOST) == 0;
 
 	close(fd);
 	if (!is_found)
-		return NULL;
+		return nullptr;
 	text[strcspn(text, "%")] = '\0'; /* a literal has no zone */
 	return arena_printf(a, "[%s%s]", relay->ai_family == AF_INET6 ? "IPv6:" : "", text).p;
 }
@@ -62,7 +62,7 @@ static const char *address_literal(struct arena *a, const char *url)
 	const char *start = strstr(url, "://") + strlen("://"), *colon = strrchr(url, ':');
 	const size_t n_brackets = *start == '[';
 	const struct str host = {start + n_brackets, (size_t)(colon - start) - 2 * n_brackets};
-	const char *literal = NULL;
+	const char *literal = nullptr;
 	struct addrinfo *found;
 
 	if (getaddrinfo(arena_str(a, host).p, colon + 1, &hints, &found) == 0) {

@@ -17,7 +17,7 @@ static void set_raw_header(struct arena *a, GMimeObject *message, const char *na
 {
 	GMimeHeaderList *all = g_mime_object_get_header_list(message);
 
-	g_mime_header_list_set(all, name, "", NULL);
+	g_mime_header_list_set(all, name, "", nullptr);
 	g_mime_header_set_raw_value(g_mime_header_list_get_header(all, name),
 				    arena_printf(a, " %.*s\n", STR_ARG(value)).p);
 }
@@ -43,7 +43,7 @@ static const struct str *wire_addresses(struct arena *a, const struct str *addre
 		int first = 0;
 
 		if (!(all[n_distinct] = email_wire_address(a, address[i])).p)
-			return NULL;
+			return nullptr;
 		while (strcasecmp(all[first].p, all[n_distinct].p) != 0)
 			first++;
 		n_distinct += first == n_distinct;
@@ -73,7 +73,7 @@ static struct str mailbox_of(struct arena *a, struct str name, struct str addres
 {
 	if (!name.p)
 		return address;
-	char *encoded = g_mime_utils_header_encode_phrase(NULL, arena_str(a, name).p, "UTF-8");
+	char *encoded = g_mime_utils_header_encode_phrase(nullptr, arena_str(a, name).p, "UTF-8");
 	struct str phrase = arena_str(a, str_c(encoded));
 	const bool is_encoded = str_has(phrase, "=?");
 	const size_t n_line = strlen("From: ") + phrase.n;
@@ -123,7 +123,7 @@ static void set_body(struct arena *a, GMimeMessage *message, const struct email 
 	add_part(a, parts, "plain", email->text);
 	add_part(a, parts, "html", email->html);
 	g_mime_object_set_header(GMIME_OBJECT(parts), "Content-Language",
-				 arena_str(a, email->language).p, NULL);
+				 arena_str(a, email->language).p, nullptr);
 	g_mime_message_set_mime_part(message, GMIME_OBJECT(parts));
 	g_object_unref(parts);
 }
@@ -169,7 +169,7 @@ bool message_write(struct arena *a, const struct email *email, struct str key, s
 	const struct str *to = wire_addresses(a, email->to, &n_to);
 	const struct str *reply_to = wire_addresses(a, email->reply_to, &n_reply_to);
 	const struct str unsubscribe =
-		email->unsubscribe.p ? email_wire_url(a, email->unsubscribe) : str_c(NULL);
+		email->unsubscribe.p ? email_wire_url(a, email->unsubscribe) : str_c(nullptr);
 
 	*out = (struct mail){email_wire_address(a, email->from_address), to, .n_to = n_to};
 	if (!out->from.p || !out->to || !reply_to || (email->unsubscribe.p && !unsubscribe.p))

@@ -11,7 +11,7 @@ enum { PROBE_MS_MIN = 1000, PROBE_MS_MAX = 60000 };
 enum { WORKING_MS = 2000 }; /* after an acceptance, the relay counts as working */
 enum { SPARE_MS = 30000 };  /* after which one more connection is tried */
 
-const char *const pause_cause_names[] = {NULL, "connection", "login", "refusals"};
+const char *const pause_cause_names[] = {nullptr, "connection", "login", "refusals"};
 
 static int n_spared(const struct pause *p, int64_t now_ms)
 {

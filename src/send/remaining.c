@@ -26,7 +26,7 @@ static const struct json *refusal_of(const struct json *refusals, struct str add
 	for (size_t i = 0; i < json_size(refusals); i++)
 		if (str_eq(member_str(json_item(refusals, i), "address"), address))
 			return json_item(refusals, i);
-	return NULL;
+	return nullptr;
 }
 
 static bool is_recipient(const struct mail *mail, struct str address)
@@ -39,7 +39,7 @@ static bool is_recipient(const struct mail *mail, struct str address)
 
 bool remaining_has_temporary(struct arena *a, struct str refused)
 {
-	struct json *refusals = refused.p ? json_or_null(refused) : NULL;
+	struct json *refusals = refused.p ? json_or_null(refused) : nullptr;
 	const bool has_one = has_temporary(a, refusals);
 
 	json_free(refusals);
@@ -65,7 +65,7 @@ void remaining_narrow(struct arena *a, const struct json *remaining, struct mail
 struct str remaining_after(struct arena *a, const struct json *remaining, const struct mail *mail,
 			   const struct smtp_result *result)
 {
-	struct json *latest = result->refused.p ? json_or_null(result->refused) : NULL;
+	struct json *latest = result->refused.p ? json_or_null(result->refused) : nullptr;
 	struct buf text = BUF(SIZE_MAX / 2);
 
 	for (size_t i = 0; i < json_size(remaining); i++) {
@@ -80,7 +80,7 @@ struct str remaining_after(struct arena *a, const struct json *remaining, const 
 	}
 	json_free(latest);
 	if (!text.n)
-		return str_c(NULL);
+		return str_c(nullptr);
 	buf_putc(&text, ']');
 	return arena_take(a, &text);
 }

@@ -8,17 +8,17 @@
 
 #include <stdlib.h>
 
-static const char *const limit_words[] = {"quota", "limit", "too many", "throttl", NULL};
-static const char *const greylist_words[] = {"greylist", "graylist", NULL};
-static const char *const address_words[] = {"user", "mailbox", "recipient", "address", NULL};
+static const char *const limit_words[] = {"quota", "limit", "too many", "throttl", nullptr};
+static const char *const greylist_words[] = {"greylist", "graylist", nullptr};
+static const char *const address_words[] = {"user", "mailbox", "recipient", "address", nullptr};
 static const char *const policy_words[] = {"auth", "relay",   "denied", "block",
-					   "spam", "suspend", NULL};
-static const char *const size_words[] = {"size", "large", "big", "mail data", "storage", NULL};
+					   "spam", "suspend", nullptr};
+static const char *const size_words[] = {"size", "large", "big", "mail data", "storage", nullptr};
 
 /* The statuses x.SUBJECT.DETAIL that are about a recipient, and those about the message's size. */
 static const char *const address_statuses[] = {".1.1", ".1.2",	".1.3", ".1.4",
-					       ".1.6", ".1.10", ".6.7", NULL};
-static const char *const size_statuses[] = {".2.3", ".3.4", NULL};
+					       ".1.6", ".1.10", ".6.7", nullptr};
+static const char *const size_statuses[] = {".2.3", ".3.4", nullptr};
 
 static struct str enhanced_status(struct str reply)
 {
@@ -27,7 +27,7 @@ static struct str enhanced_status(struct str reply)
 	return str_part(&rest, " ", &word) && word.n >= 5 && word.n <= 9 && word.p[1] == '.' &&
 			       str_only(word, "0123456789.") && str_count(word, '.') == 2
 		       ? word
-		       : str_c(NULL);
+		       : str_c(nullptr);
 }
 
 /* Returns the reply in lower case, and without the addresses that it quotes. */
@@ -46,7 +46,7 @@ static bool has_one_of(struct str text, const char *const *word)
 {
 	while (*word && !str_has(text, *word))
 		word++;
-	return *word != NULL;
+	return *word != nullptr;
 }
 
 static enum smtp_blame blame_of(enum smtp_step step, int code, struct str status, struct str words)
@@ -79,7 +79,7 @@ static enum smtp_blame blame_of(enum smtp_step step, int code, struct str status
 struct smtp_result reply_refusal(struct arena *a, enum smtp_step step, struct str reply)
 {
 	struct smtp_result result = {.outcome = SMTP_REFUSED,
-				     .code = (int)strtol(reply.p, NULL, 10),
+				     .code = (int)strtol(reply.p, nullptr, 10),
 				     .reply = reply,
 				     .status = enhanced_status(reply)};
 
@@ -91,8 +91,8 @@ struct smtp_result reply_refusal(struct arena *a, enum smtp_step step, struct st
 /* Microsoft 365 uses 5.7.139 for a wrong password and a locked account too. */
 bool reply_asks_for_oauth(struct str reply)
 {
-	static const char *const oauth_words[] = {"oauth", "basic auth", "modern auth", NULL};
-	static const char *const account_words[] = {"incorrect", "expired", "account locked", NULL};
+	static const char *const oauth_words[] = {"oauth", "basic auth", "modern auth", nullptr};
+	static const char *const account_words[] = {"incorrect", "expired", "account locked", nullptr};
 	struct arena *a = arena_new();
 	const struct str words = own_words(a, reply);
 	const bool asks =

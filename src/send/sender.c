@@ -94,7 +94,7 @@ static struct verdict verdict_of(const struct sender *s, const struct connection
 {
 	switch (c->result.outcome) {
 	case SMTP_ACCEPTED:
-		return (struct verdict){"sent", c->is_partly_sent ? "partly_sent" : NULL, false};
+		return (struct verdict){"sent", c->is_partly_sent ? "partly_sent" : nullptr, false};
 	case SMTP_NO_REPLY:
 		return (struct verdict){"unknown", "no_reply", false};
 	case SMTP_REFUSED:
@@ -167,7 +167,7 @@ static void put_result(struct json_out *o, const struct sender *s, const struct 
 {
 	const struct verdict verdict = verdict_of(s, c);
 
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	put_attempt(o, c);
 	if (verdict.state) {
 		json_put_str(o, "state", str_c(verdict.state));
@@ -233,7 +233,7 @@ static struct step write_request(struct sender *s, int64_t lease_ms, struct json
 	}
 	step.n_wanted = n_allowed(s, n_busy, now_ms);
 
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_int(o, "schema_version", program_schema.version);
 	json_put_str(o, "host", str_c(s->host));
 	json_put_int(o, "pid", getpid());
@@ -260,7 +260,7 @@ static struct step write_request(struct sender *s, int64_t lease_ms, struct json
 	for (int i = 0; i < CONNECTIONS_MAX; i++) {
 		if (!step.has_intent[i])
 			continue;
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		put_attempt(o, &s->connection[i]);
 		json_close(o, '}');
 	}
@@ -268,7 +268,7 @@ static struct step write_request(struct sender *s, int64_t lease_ms, struct json
 	json_open(o, "in_hand", '[');
 	for (int i = 0; i < CONNECTIONS_MAX; i++)
 		if (s->connection[i].state != CONNECTION_IDLE)
-			json_put_int(o, NULL, s->connection[i].job_no);
+			json_put_int(o, nullptr, s->connection[i].job_no);
 	json_close(o, ']');
 	json_close(o, '}');
 	return step;
@@ -345,7 +345,7 @@ static enum status load_profile(struct sender *s, struct str sha, const struct p
 		version = arena_alloc(s->arena, sizeof(*version));
 		*version = (struct version){
 			arena_str(s->arena, sha),
-			json.p ? profile_read(s->arena, json, &(struct diagnostics){.n = 0}) : NULL,
+			json.p ? profile_read(s->arena, json, &(struct diagnostics){.n = 0}) : nullptr,
 			s->versions};
 		s->versions = version;
 	}
@@ -358,7 +358,7 @@ static void start_email(struct sender *s, const struct json *claim, const struct
 {
 	const int64_t now_ms = clock_mono_ms();
 	struct buf text = BUF(SIZE_MAX / 2);
-	struct connection *c = NULL;
+	struct connection *c = nullptr;
 	struct err unused;
 
 	json_print(claim, &text);
@@ -438,7 +438,7 @@ static enum status connect_database(struct sender *s, struct err *err)
 static enum status run_step(struct sender *s, int64_t lease_ms, struct err *err)
 {
 	struct buf request = BUF(REQUEST_BYTES_MAX);
-	struct pg_rows *rows = NULL;
+	struct pg_rows *rows = nullptr;
 	char id[24];
 	enum status status = s->pg ? ST_OK : connect_database(s, err);
 
@@ -448,7 +448,7 @@ static enum status run_step(struct sender *s, int64_t lease_ms, struct err *err)
 	pthread_mutex_unlock(&s->board.lock);
 
 	json_free(s->answer);
-	s->answer = NULL;
+	s->answer = nullptr;
 	snprintf(id, sizeof(id), "%lld", (long long)s->id);
 	if (status == ST_OK)
 		status = pg_query(s->pg, SQL(send_step), QUERY_PARAMS(id, request.p), &rows, err);
@@ -456,7 +456,7 @@ static enum status run_step(struct sender *s, int64_t lease_ms, struct err *err)
 		status = ST_INVALID;
 	pg_rows_free(rows);
 	buf_release(&request);
-	settle(s, &step, status == ST_OK ? s->answer : NULL);
+	settle(s, &step, status == ST_OK ? s->answer : nullptr);
 	if (status != ST_OK)
 		return status;
 
@@ -524,10 +524,10 @@ enum status sender_run(const struct settings *settings, struct err *err)
 			     .arena = arena_new()};
 	gethostname(s->host, sizeof(s->host) - 1);
 	signal(SIGPIPE, SIG_IGN);
-	sigaction(SIGINT, &stop, NULL);
-	sigaction(SIGTERM, &stop, NULL);
+	sigaction(SIGINT, &stop, nullptr);
+	sigaction(SIGTERM, &stop, nullptr);
 	if (signal(SIGHUP, SIG_IGN) != SIG_IGN) /* unless it runs under nohup */
-		sigaction(SIGHUP, &stop, NULL);
+		sigaction(SIGHUP, &stop, nullptr);
 	for (int i = 0; i < CONNECTIONS_MAX; i++)
 		connection_start(&s->connection[i], &s->board, &settings->smtp);
 
@@ -541,7 +541,7 @@ enum status sender_run(const struct settings *settings, struct err *err)
 			if (!s->is_outage_logged)
 				log_error("database_unavailable", L_STR("reason", err->text));
 			pg_free(s->pg);
-			s->pg = NULL;
+			s->pg = nullptr;
 		} else if (s->is_outage_logged) {
 			log_info("database_available");
 		}
@@ -551,7 +551,7 @@ enum status sender_run(const struct settings *settings, struct err *err)
 		if (!n_in_flight && s->is_queue_empty && s->versions) {
 			arena_free(s->arena);
 			s->arena = arena_new();
-			s->versions = NULL;
+			s->versions = nullptr;
 		}
 	}
 	if (n_in_flight)

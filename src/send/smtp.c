@@ -81,7 +81,7 @@ static void on_command(struct dialog *d, struct str line)
 		if (!verbs[step] || !str_starts(line, verbs[step]))
 			continue;
 		d->step = (enum smtp_step)step;
-		d->reply = str_c(NULL);
+		d->reply = str_c(nullptr);
 		d->code = 0;
 		if (d->utf8_mark)
 			*d->utf8_mark = step < STEP_MAIL ? *UTF8_MARK : '\0';
@@ -99,8 +99,8 @@ static void on_recipient(struct dialog *d)
 		return;
 	}
 	if (!d->refusal.code)
-		json_open(&d->refused, NULL, '[');
-	json_open(&d->refused, NULL, '{');
+		json_open(&d->refused, nullptr, '[');
+	json_open(&d->refused, nullptr, '{');
 	json_put_str(&d->refused, "address", address);
 	json_put_str(&d->refused, "reply", d->reply);
 	json_close(&d->refused, '}');
@@ -156,7 +156,7 @@ static void on_reply_line(struct dialog *d, struct str line)
 		on_recipient(d);
 	if (d->step == STEP_DATA && code == 354) {
 		d->step = STEP_BODY;
-		d->reply = str_c(NULL);
+		d->reply = str_c(nullptr);
 		d->code = 0;
 	}
 }
@@ -289,7 +289,7 @@ static enum status open_handle(struct smtp *s, struct arena *a, struct err *err)
 			 (long)(settings->tls ? CURLUSESSL_ALL : CURLUSESSL_NONE));
 	if (settings->ca_file) {
 		curl_easy_setopt(s->easy, CURLOPT_CAINFO, settings->ca_file);
-		curl_easy_setopt(s->easy, CURLOPT_CAPATH, NULL);
+		curl_easy_setopt(s->easy, CURLOPT_CAPATH, nullptr);
 	}
 	if (settings->user) {
 		curl_easy_setopt(s->easy, CURLOPT_USERNAME, settings->user);
@@ -389,7 +389,7 @@ static const char *declare_utf8(struct dialog *d, struct curl_slist *recipients)
 static struct smtp_result perform(struct dialog *d)
 {
 	struct smtp *s = d->smtp;
-	struct curl_slist *recipients = NULL;
+	struct curl_slist *recipients = nullptr;
 	struct err err;
 
 	if (!s->easy && open_handle(s, d->a, &err) != ST_OK)
@@ -404,8 +404,8 @@ static struct smtp_result perform(struct dialog *d)
 					      declare_utf8(d, recipients))
 					 .p);
 	curl_easy_setopt(s->easy, CURLOPT_MAIL_RCPT, recipients);
-	curl_easy_setopt(s->easy, CURLOPT_CUSTOMREQUEST, d->mail ? NULL : "NOOP");
-	curl_easy_setopt(s->easy, CURLOPT_UPLOAD, (long)(d->mail != NULL));
+	curl_easy_setopt(s->easy, CURLOPT_CUSTOMREQUEST, d->mail ? nullptr : "NOOP");
+	curl_easy_setopt(s->easy, CURLOPT_UPLOAD, (long)(d->mail != nullptr));
 	curl_easy_setopt(s->easy, CURLOPT_READDATA, d);
 	curl_easy_setopt(s->easy, CURLOPT_DEBUGDATA, d);
 	curl_easy_setopt(s->easy, CURLOPT_XFERINFODATA, d);
@@ -418,9 +418,9 @@ static struct smtp_result perform(struct dialog *d)
 	const CURLcode code = curl_easy_perform(s->easy);
 	struct smtp_result result = outcome_of(d, code);
 
-	curl_easy_setopt(s->easy, CURLOPT_DEBUGDATA, NULL);
+	curl_easy_setopt(s->easy, CURLOPT_DEBUGDATA, nullptr);
 	curl_easy_setopt(s->easy, CURLOPT_NOPROGRESS, 1L);
-	curl_easy_setopt(s->easy, CURLOPT_MAIL_RCPT, NULL);
+	curl_easy_setopt(s->easy, CURLOPT_MAIL_RCPT, nullptr);
 	curl_slist_free_all(recipients);
 	if (d->refusal.code) {
 		json_close(&d->refused, ']');
@@ -477,7 +477,7 @@ struct smtp_result smtp_send(struct smtp *s, struct arena *a, const struct mail 
 			return (struct smtp_result){.outcome = SMTP_NEEDS_UTF8};
 	}
 
-	const bool is_reused = s->easy != NULL;
+	const bool is_reused = s->easy != nullptr;
 	struct dialog d = fresh;
 	const struct smtp_result result = perform(&d);
 

@@ -45,7 +45,7 @@ static void remove_unsubscribe(struct arena *a, struct email *copy)
 		copy->html = without_link(a, copy->html, form);
 	if (str_part(&link, "</a>", &form))
 		copy->html = without_link(a, copy->html, form);
-	copy->unsubscribe = str_c(NULL);
+	copy->unsubscribe = str_c(nullptr);
 	copy->one_click = false;
 }
 
@@ -104,7 +104,7 @@ static enum status send_mail(struct arena *a, const struct smtp_settings *settin
 			     const struct mail *mail, struct err *err)
 {
 	struct smtp *smtp = smtp_new(settings);
-	const struct smtp_result result = smtp_send(smtp, a, mail, NULL, NULL);
+	const struct smtp_result result = smtp_send(smtp, a, mail, nullptr, nullptr);
 
 	smtp_free(smtp);
 	switch (result.outcome) {

@@ -39,7 +39,7 @@ static void add_checks(struct checklist *list, const struct check *check, int n)
 static enum status read_list(struct arena *a, const char *path, const struct check **out, int *n,
 			     struct err *err)
 {
-	struct json *array = NULL;
+	struct json *array = nullptr;
 	struct str text;
 	enum status status = file_read(a, path, &text, err);
 
@@ -82,7 +82,7 @@ static enum status read_checklist(const struct context *ctx,
 				  const struct check_text_options *options, struct checklist *list,
 				  struct err *err)
 {
-	const struct check *listed = NULL;
+	const struct check *listed = nullptr;
 	int n_listed = 0;
 	enum status status = ST_OK;
 
@@ -122,7 +122,7 @@ static enum status read_checklist(const struct context *ctx,
 /* Returns the size limit of a text, which is higher if no check parses it. */
 static size_t text_bytes_max(const struct checklist *list)
 {
-	static const char *const light[] = {"characters", "words", "forbidden", "regex", NULL};
+	static const char *const light[] = {"characters", "words", "forbidden", "regex", nullptr};
 
 	for (int i = 0; i < list->n_check; i++)
 		if (str_among(str_c(list->check[i]->type->name), light) < 0)
@@ -188,7 +188,7 @@ static enum status read_fields(struct arena *a, const struct profile *profile, s
 			       struct answer *out, struct err *err)
 {
 	struct str part[FIELDS_MAX];
-	struct json *doc = NULL;
+	struct json *doc = nullptr;
 	enum status status = ST_OK;
 
 	*out = (struct answer){.text = read};
@@ -223,7 +223,7 @@ struct position {
 static struct position position_of(struct str text, int64_t at)
 {
 	struct str before = str_sub(text, 0, (size_t)at);
-	const char *end = before.n ? memrchr(before.p, '\n', before.n) : NULL;
+	const char *end = before.n ? memrchr(before.p, '\n', before.n) : nullptr;
 	size_t line_begin = end ? (size_t)(end + 1 - before.p) : 0;
 	struct position position = {1, 1 + text_graphemes(str_sub(before, line_begin, before.n))};
 
@@ -275,7 +275,7 @@ static void put_figures(struct json_out *o, const struct answer *answer,
 	for (const struct figure *f = figures.figure; f && f < figures.figure + figures.n; f++) {
 		const struct field part = part_at(answer, r, f->span.at);
 
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_str(o, "text", span_text(answer->text, f->span));
 		if (part.node)
 			json_put_str(o, "path", part.name);
@@ -328,7 +328,7 @@ static void put_result(struct json_out *o, const struct answer *answer,
 	struct position position;
 	const bool has_position = locate(answer, r, &part, &position);
 
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	check_put(r, true, o);
 	if (part.node)
 		json_put_str(o, "path", part.name);
@@ -369,7 +369,7 @@ static void print_json(const char *name, const struct answer *answer,
 	struct buf line = BUF(TERMINAL_BYTES_MAX);
 	struct json_out o = {.buf = &line};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "file", str_c(name));
 	json_put_str(&o, "status", str_c(check_status_names[passed ? CHECK_PASSED : CHECK_FAILED]));
 	json_open(&o, "checks", '[');

@@ -79,10 +79,10 @@ static void print_error(struct driver *d, const struct call_failure *failure, st
 {
 	progress_clear(&d->ctx->progress);
 	terminal_error(
-		NULL, 0, d->name,
+		nullptr, 0, d->name,
 		arena_printf(d->ctx->a, "%.*s; %.*s", STR_ARG(failure->cause), STR_ARG(advice)).p);
 	if (failure->body.n)
-		terminal_error(NULL, 0, "  response", failure->body.p);
+		terminal_error(nullptr, 0, "  response", failure->body.p);
 }
 
 /* Only the first error is printed, because the other jobs are about to meet it too. */
@@ -158,7 +158,7 @@ static void report_slow_call(struct driver *d, const struct slot *slot)
 		return;
 	d->has_reported_slow_call = true;
 	progress_clear(&d->ctx->progress);
-	terminal_error(NULL, 0, d->name,
+	terminal_error(nullptr, 0, d->name,
 		       arena_printf(d->ctx->a, "still waiting for the %s (%.*s) after %d s",
 				    role_names[slot->role], STR_ARG(slot->model_id),
 				    (int)(SLOW_CALL_MS / SECOND_MS))
@@ -250,7 +250,7 @@ static void rate_limited(struct driver *d, const struct model *m, struct call_fa
 	const bool is_first = !d->has_reported[RESPONSE_rate_limited];
 	const struct str setting =
 		probe_setting(a, &(struct probe){.call.model = m}, RESPONSE_rate_limited,
-			      HTTP_TOO_MANY_REQUESTS, str_c(NULL));
+			      HTTP_TOO_MANY_REQUESTS, str_c(nullptr));
 
 	if (!is_first)
 		failure.cause = arena_printf(a, "%.*s is still rate limited", STR_ARG(m->id));
@@ -263,7 +263,7 @@ static void rate_limited(struct driver *d, const struct model *m, struct call_fa
 		fail(d, EXIT_TEMPORARY, &failure, arena_printf(a, "check %s", setting.p));
 	} else if (wait_ms > 0 && now_ms >= d->announced_mono_ms) {
 		if (!is_first)
-			failure.body = str_c(NULL);
+			failure.body = str_c(nullptr);
 		print_error(d, &failure, arena_printf(a, "waiting %lld s", wait_s));
 		d->announced_mono_ms = now_ms + wait_ms;
 	} else if (is_first) {
@@ -282,7 +282,7 @@ static void attempt_failed(void *owner, int64_t job_no, const struct model *m,
 	struct arena *a = d->ctx->a;
 	const struct call_failure latest = {
 		.cause = describe_failure(a, slot_of(d, job_no), response, http_status),
-		.body = model_is_tool(m) ? str_c(NULL) : arena_str(a, body)};
+		.body = model_is_tool(m) ? str_c(nullptr) : arena_str(a, body)};
 
 	if (d->hooks->attempt_failed)
 		d->hooks->attempt_failed(d->options->owner, job_no - 1, latest);
@@ -299,7 +299,7 @@ static void attempt_failed(void *owner, int64_t job_no, const struct model *m,
 		rate_limited(d, m, *failure, retry_floor_ms(response));
 	else if (!d->has_reported[response->class])
 		print_error(d, failure, STR_OF("retrying"));
-	failure->body = str_c(NULL);
+	failure->body = str_c(nullptr);
 	d->has_reported[response->class] = true;
 	failure->cause =
 		arena_printf(a, "%.*s %s", STR_ARG(m->id),
@@ -324,7 +324,7 @@ static void model_unavailable(void *owner, const struct model *m, enum response_
 static void schema_refused(void *owner, struct str note)
 {
 	progress_clear(&((struct driver *)owner)->ctx->progress);
-	terminal_error(NULL, 0, "warning", note.p);
+	terminal_error(nullptr, 0, "warning", note.p);
 }
 
 static void parked(void *owner, bool needs_only_room)
@@ -448,13 +448,13 @@ struct driver_result driver_run(struct context *ctx, const struct driver_options
 			   .failure =
 				   arena_array(ctx->a, struct call_failure, ctx->settings.n_model),
 			   .last_failure = &no_failure};
-	struct str *tier_warning = NULL;
-	struct tracer *tracer = tracer_open(d.reactor, &ctx->settings, NULL);
+	struct str *tier_warning = nullptr;
+	struct tracer *tracer = tracer_open(d.reactor, &ctx->settings, nullptr);
 	const struct observer observers[] = {{&call_observer, &d}, tracer_observer(tracer), {}};
 	const struct runs_config config = {.reactor = d.reactor,
 					   .settings = &ctx->settings,
 					   .profiles = ctx->profiles,
-					   .trail = trail_open(d.reactor, NULL, &trail_events, &d),
+					   .trail = trail_open(d.reactor, nullptr, &trail_events, &d),
 					   .local_budget = options->budget,
 					   .cluster = "",
 					   .is_trial = true,

@@ -77,7 +77,7 @@ static bool record_status(struct session *s, enum status status, const struct er
 static void drop_question(struct slot *slot)
 {
 	arena_free(slot->question.history.arena);
-	permit_close(&slot->permit, NULL);
+	permit_close(&slot->permit, nullptr);
 	slot->question = (struct question){0};
 	slot->retry = (struct retry_state){0};
 	slot->n_unreadable = 0;
@@ -278,7 +278,7 @@ static void ask(struct slot *slot)
 {
 	struct call *call = &slot->question.call;
 
-	call->prompt_bytes = prompt_bytes(&slot->question.history, call, NULL);
+	call->prompt_bytes = prompt_bytes(&slot->question.history, call, nullptr);
 	if (call->prompt_bytes == INT64_MAX) {
 		give_up(slot, RESPONSE_too_large, STR_OF("the prompt is too large"));
 		timer_start(slot->timer, 0, 0);
@@ -287,7 +287,7 @@ static void ask(struct slot *slot)
 	call->reserve_tokens =
 		cost_reserve_tokens(call->model, call->prompt_bytes, call->max_output_tokens);
 	if (admit(&slot->permit).kind == VERDICT_GO && !send_request(slot)) {
-		permit_close(&slot->permit, NULL);
+		permit_close(&slot->permit, nullptr);
 		timer_start(slot->timer, BUDGET_WAIT_MS, 0);
 	}
 }
@@ -323,7 +323,7 @@ static void report_too_large(struct session *s)
 	if (s->n_too_large == s->n_questions)
 		record_status(s, ST_INVALID, &err);
 	else
-		terminal_error(NULL, 0, "warning", err.text);
+		terminal_error(nullptr, 0, "warning", err.text);
 }
 
 enum status grader_run(struct grader *grader, int n, struct err *err)

@@ -68,7 +68,7 @@ void local_run(struct context *ctx, bool is_simulated, const struct flag *flag, 
 			     "kafka.brokers or database.conninfo is set, in %s, the environment or "
 			     "an option; unset both, because this command runs its own servers",
 			     settings->path);
-	context_profiles(ctx, NULL);
+	context_profiles(ctx, nullptr);
 	limit_jobs_in_flight(ctx);
 
 	const char **argv = arena_array(ctx->a, const char *, N_FIXED_ARGUMENTS + n_flag + 1);

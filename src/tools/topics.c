@@ -37,7 +37,7 @@ static struct topic create_if_missing(struct context *ctx, struct cluster *clust
 				: need->recommended;
 	ctx->consequence = arena_printf(ctx->a, "topic %s cannot be created", need->name).p;
 	check_broker(ctx, cluster_create(cluster, need->name, &topic, &ctx->err));
-	ctx->consequence = NULL;
+	ctx->consequence = nullptr;
 	printf("%s was created; partitions: %d, replicas: %d.\n", need->name, topic.n_partitions,
 	       topic.n_replicas);
 	return topic;
@@ -48,10 +48,10 @@ static struct topic create_if_missing(struct context *ctx, struct cluster *clust
 static struct partition_end *find_stored(struct context *ctx, struct cluster *cluster,
 					 const char *const *topic, int n_topics, int *n)
 {
-	struct partition_end *end = NULL;
-	struct intake_offset *stored = NULL;
+	struct partition_end *end = nullptr;
+	struct intake_offset *stored = nullptr;
 	int n_ends = 0, n_stored = 0;
-	const char *id = NULL;
+	const char *id = nullptr;
 
 	check_broker(ctx, cluster_id(cluster, &id, &ctx->err));
 	context_check(ctx, startup_read_offsets(context_connect(ctx), id, ctx->a, &stored,
@@ -115,7 +115,7 @@ static void trim(struct context *ctx, struct cluster *cluster, const struct topi
 int topics_maintain(struct context *ctx, bool should_create, bool should_trim)
 {
 	const struct settings *settings = &ctx->settings;
-	struct cluster *cluster = NULL;
+	struct cluster *cluster = nullptr;
 	int exit_status = EXIT_DONE;
 	struct err err;
 	int n_topics;

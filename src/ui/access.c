@@ -57,7 +57,7 @@ static struct str host_of(struct str origin)
 	if (str_part(&origin, "://", &scheme) && !str_has(origin, "/") &&
 	    (str_is(scheme, "http") || str_is(scheme, "https")))
 		return origin;
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 static enum status check_secret(const char *option, struct str secret, struct err *err)
@@ -158,7 +158,7 @@ const char *access_denial(const struct ui_setup *setup, struct http_exchange *x)
 	}
 	if (strcmp(x->method, "POST") == 0 && !has_own_origin(setup, x))
 		return "The form comes from another address. Behind a proxy, set --origin.";
-	return NULL;
+	return nullptr;
 }
 
 struct str access_new_root(const struct ui_setup *setup, struct arena *a)

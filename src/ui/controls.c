@@ -148,8 +148,8 @@ static void put_blank_list(struct arena *a, struct json_out *out, const struct s
 	const bool wraps = old && old->kind != JSON_NULL && first && schema_accepts(first, old);
 
 	for (int i = 0; (i < schema->min_items || i < wraps) && out->buf->n < limit; i++)
-		controls_put_blank(a, out, NULL, controls_item(schema, i),
-				   wraps && !i ? old : NULL);
+		controls_put_blank(a, out, nullptr, controls_item(schema, i),
+				   wraps && !i ? old : nullptr);
 }
 
 static void put_blank_members(struct arena *a, struct json_out *out, const struct schema *schema,
@@ -157,7 +157,7 @@ static void put_blank_members(struct arena *a, struct json_out *out, const struc
 {
 	for (int i = 0; i < schema->n_member; i++) {
 		const struct schema_member *member = &schema->member[i];
-		const struct json_node *had = old ? json_node_get(old, member->name) : NULL;
+		const struct json_node *had = old ? json_node_get(old, member->name) : nullptr;
 
 		if (member->is_required || had || member->schema->n_choice == 1)
 			controls_put_blank(a, out, arena_str(a, member->name).p, member->schema,
@@ -201,7 +201,7 @@ void controls_put_blank(struct arena *a, struct json_out *out, const char *key,
 			const struct schema *schema, const struct json_node *old)
 {
 	const struct shapes shapes = controls_shapes(a, schema);
-	const struct json_node *preset = schema ? schema->default_value : NULL;
+	const struct json_node *preset = schema ? schema->default_value : nullptr;
 
 	if (old && schema_accepts(schema, old))
 		json_put_raw(out, key, old->json);

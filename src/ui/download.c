@@ -155,13 +155,13 @@ static void respond(struct ui_request *req, struct download *d, const char *name
 	d->out = mem_must(open_memstream(&d->text, &d->n_text));
 	if (++n_downloads > DOWNLOADS_MAX) {
 		request_error_page(req, HTTP_UNAVAILABLE,
-				   tr(req, "Too many downloads are running.", NULL));
+				   tr(req, "Too many downloads are running.", nullptr));
 	} else if (start(d, columns_sql, rows_sql, param, &err) != ST_OK) {
 		request_fail(req, &err);
 	} else {
-		download_log(req, batch, NULL);
+		download_log(req, batch, nullptr);
 		d->pool = req->ui->operator_pool;
-		req->pg = NULL;
+		req->pg = nullptr;
 		x->status = HTTP_OK;
 		x->type = "text/csv; charset=utf-8";
 		x->file_name = name;
@@ -184,7 +184,7 @@ void download_to_read(struct ui_request *req, const char *name, const char *batc
 	const char *unused;
 
 	d->is_to_read = true;
-	d->profiles = request_profiles(req, NULL, &unused);
+	d->profiles = request_profiles(req, nullptr, &unused);
 	respond(req, d, name, batch, SQL(export_download_held_columns), SQL(export_download_held),
 		filter);
 }

@@ -73,7 +73,7 @@ static struct str value_of(const struct job_view *view, struct str name)
 		    one->value.p != job_view_variable(view, VARIABLE_EMAIL).p)
 			return one->value;
 	}
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 static void compare_variables(struct ui_request *req, struct differences *all,
@@ -121,20 +121,20 @@ static void compare_profiles(struct ui_request *req, struct differences *all,
 	int n;
 	const struct str *field = profile_output_parts(view->profile, &n);
 
-	compare(all, str_c(tr(req, "From", NULL)), old.from, new.from);
-	compare(all, str_c(tr(req, "Reply-To", NULL)), old.reply_to, new.reply_to);
-	compare(all, str_c(tr(req, "Unsubscribe", NULL)), old.unsubscribe, new.unsubscribe);
-	compare(all, str_c(tr(req, "Format", NULL)),
+	compare(all, str_c(tr(req, "From", nullptr)), old.from, new.from);
+	compare(all, str_c(tr(req, "Reply-To", nullptr)), old.reply_to, new.reply_to);
+	compare(all, str_c(tr(req, "Unsubscribe", nullptr)), old.unsubscribe, new.unsubscribe);
+	compare(all, str_c(tr(req, "Format", nullptr)),
 		str_c(output_format_names[before->profile->format]),
 		str_c(output_format_names[view->profile->format]));
 	for (int i = 0; i < n; i++)
 		compare(all,
 			str_c(tr(req, "Template of {field}", "field", format_words(req, field[i]).p,
-				 NULL)),
+				 nullptr)),
 			output_template(before->profile, &before->job, field[i]),
 			output_template(view->profile, &view->job, field[i]));
 	if (all->n == 0 && view->job.kept->cause == KEPT_BY_row)
-		compare(all, str_c(tr(req, "Profile version", NULL)),
+		compare(all, str_c(tr(req, "Profile version", nullptr)),
 			arena_hex(req->a, before->profile->sha, SHORT_SHA_BYTES),
 			arena_hex(req->a, view->profile->sha, SHORT_SHA_BYTES));
 }
@@ -168,12 +168,12 @@ static struct differences find_differences(struct ui_request *req, const struct 
 	struct differences all = {arena_array(req->a, struct difference, n_max), 0};
 
 	add_if_different(&all, (struct difference){
-				       str_c(tr(req, "To", NULL)), recipient_of(req, before),
+				       str_c(tr(req, "To", nullptr)), recipient_of(req, before),
 				       recipient_of(req, view),
 				       sends_elsewhere(req, before) || sends_elsewhere(req, view)});
 	compare_variables(req, &all, before, view);
 	if (all.n == 0 && view->profile->send) /* the profile sends it elsewhere */
-		compare(&all, str_c(tr(req, "To", NULL)),
+		compare(&all, str_c(tr(req, "To", nullptr)),
 			before->profile->send
 				? email_recipients(req->a, before->profile, &before->job)
 				: job_view_variable(before, VARIABLE_EMAIL),
@@ -182,14 +182,14 @@ static struct differences find_differences(struct ui_request *req, const struct 
 		compare_originals(req, &all, before, view);
 	if (all.n == 0) /* it is usually one of those */
 		add_if_different(&all,
-				 (struct difference){str_c(tr(req, "Data subject", NULL)),
+				 (struct difference){str_c(tr(req, "Data subject", nullptr)),
 						     before->job.data_subject,
 						     view->job.data_subject, .is_private = true});
-	compare(&all, str_c(tr(req, "Language", NULL)), old->locale, new->locale);
-	compare(&all, str_c(tr(req, "Task", NULL)), old->task, new->task);
-	compare(&all, str_c(tr(req, "Constraints", NULL)), constraints_of(req, old),
+	compare(&all, str_c(tr(req, "Language", nullptr)), old->locale, new->locale);
+	compare(&all, str_c(tr(req, "Task", nullptr)), old->task, new->task);
+	compare(&all, str_c(tr(req, "Constraints", nullptr)), constraints_of(req, old),
 		constraints_of(req, new));
-	compare(&all, str_c(tr(req, "Sources", NULL)), sources_of(req, old), sources_of(req, new));
+	compare(&all, str_c(tr(req, "Sources", nullptr)), sources_of(req, old), sources_of(req, new));
 	return all;
 }
 
@@ -197,11 +197,11 @@ static void put_difference(struct ui_request *req, const struct difference *one)
 {
 	const bool is_long = one->old.n > SHORT_VALUE_BYTES || one->new.n > SHORT_VALUE_BYTES;
 
-	json_open(&req->data, NULL, '{');
+	json_open(&req->data, nullptr, '{');
 	json_put_str(&req->data, "label", one->label);
 	json_put_str(&req->data, "old", one->old);
 	json_put_str(&req->data, "new", one->new);
-	passages_put_changes(req, "changes", TEXT_PLAIN, is_long ? one->old : str_c(NULL),
+	passages_put_changes(req, "changes", TEXT_PLAIN, is_long ? one->old : str_c(nullptr),
 			     one->new);
 	json_close(&req->data, '}');
 }
@@ -218,7 +218,7 @@ static void put_gaps(struct ui_request *req, const struct job_view *before,
 	for (const struct approval_gap *gap = gaps.gap; gap < gaps.gap + gaps.n; gap++) {
 		if (gap->kind != GAP_NEWLY_PRINTED)
 			continue;
-		json_open(&req->data, NULL, '{');
+		json_open(&req->data, nullptr, '{');
 		json_put_str(&req->data, "label", job_view_variable_label(req, view, gap->name));
 		json_put_str(&req->data, "value",
 			     variables_find(&view->job, gap->name, -1)->typed.value);
@@ -228,7 +228,7 @@ static void put_gaps(struct ui_request *req, const struct job_view *before,
 	json_open(&req->data, "new_stakes", '[');
 	for (const struct approval_gap *gap = gaps.gap; gap < gaps.gap + gaps.n; gap++)
 		if (gap->kind == GAP_STAKES)
-			json_put_str(&req->data, NULL,
+			json_put_str(&req->data, nullptr,
 				     str_c(stakes_state_cause(req, view, gap->cause)));
 	json_close(&req->data, ']');
 }
@@ -236,7 +236,7 @@ static void put_gaps(struct ui_request *req, const struct job_view *before,
 void earlier_put(struct ui_request *req, const struct job_view *view)
 {
 	const struct json *people =
-		view->job.kept ? request_query(req, SQL(review_earlier), view->job_no) : NULL;
+		view->job.kept ? request_query(req, SQL(review_earlier), view->job_no) : nullptr;
 	const struct str approved_by = member_str(people, "approved_by");
 	const struct str editor = member_str(people, "editor");
 	const bool is_replacement = member_bool(people, "is_replacement");
@@ -283,7 +283,7 @@ void earlier_put_loop_changes(struct ui_request *req, const struct job_view *vie
 	for (size_t i = 0; i < json_size(changes); i++) {
 		const struct json *one = json_item(changes, i);
 
-		json_open(&req->data, NULL, '{');
+		json_open(&req->data, nullptr, '{');
 		passages_put_brief_changes(req, "changes", passages_form_of(view->profile),
 					   member_str(one, "before"), member_str(one, "after"));
 		request_put_json(req, "reasons", json_get(one, "reasons"));
@@ -310,7 +310,7 @@ static bool load_other_row(struct ui_request *req, const struct job_view *view,
 
 		out->profile = version ? profile_read(req->a, json_str(version),
 						      &(struct diagnostics){.n = 0})
-				       : NULL;
+				       : nullptr;
 		return out->profile &&
 		       query_load_job(req->a, stored, out->profile, &out->job, &unused);
 	}
@@ -330,7 +330,7 @@ static void put_doubt(struct ui_request *req, const struct job_view *view, const
 	const struct differences values =
 		is_known ? find_differences(req, &other, view) : (struct differences){.n = 0};
 
-	json_open(&req->data, NULL, '{');
+	json_open(&req->data, nullptr, '{');
 	json_put_str(&req->data, "reason", member_str(doubt, "reason"));
 	json_put_str(&req->data, "cause", member_str(doubt, "cause"));
 	json_put_str(&req->data, "other_id", member_str(doubt, "other_id"));
@@ -341,7 +341,7 @@ static void put_doubt(struct ui_request *req, const struct job_view *view, const
 		const struct difference *one = &values.item[i];
 		const bool is_hidden = one->is_private && !shows_private;
 
-		json_open(&req->data, NULL, '{');
+		json_open(&req->data, nullptr, '{');
 		json_put_str(&req->data, "label", one->label);
 		json_put_bool(&req->data, "is_hidden", is_hidden);
 		if (!is_hidden) {

@@ -60,7 +60,7 @@ static void put_button(struct row *row, const char *verb, int argument, struct s
 	row->is_folded |= !take_room(row, MARKUP_BYTES + path.n + row->place.n + 2 * caption.n);
 	if (row->is_folded)
 		return;
-	json_open(&req->data, NULL, '{');
+	json_open(&req->data, nullptr, '{');
 	json_put_str(&req->data, "change",
 		     arena_printf(req->a, "%s %d %s", verb, argument, path.p));
 	json_put_str(&req->data, "caption", caption);
@@ -122,7 +122,7 @@ static void put_other_shapes(struct row *row, const struct place *place,
 static bool put_option(const struct form *f, struct str selected, struct str json,
 		       struct str caption)
 {
-	json_open(&f->req->data, NULL, '{');
+	json_open(&f->req->data, nullptr, '{');
 	json_put_str(&f->req->data, "json", json);
 	json_put_str(&f->req->data, "caption", caption);
 	json_put_bool(&f->req->data, "is_selected", str_eq(json, selected));
@@ -213,7 +213,7 @@ static void put_choice(struct row *row, const struct place *place)
 
 static void put_hint(struct row *row, const struct schema *declared)
 {
-	const struct str whole = declared ? declared->description : str_c(NULL);
+	const struct str whole = declared ? declared->description : str_c(nullptr);
 	const struct str shown =
 		take_room(row, whole.n) ? whole : values_abridge(row->form->req, whole);
 
@@ -223,7 +223,7 @@ static void put_hint(struct row *row, const struct schema *declared)
 
 static void put_box(const struct form *f, const struct place *place)
 {
-	const struct schema *schema = place->control == CONTROL_TEXT ? place->shape->schema : NULL;
+	const struct schema *schema = place->control == CONTROL_TEXT ? place->shape->schema : nullptr;
 	const bool is_short = schema ? schema->format.p || schema->pattern ||
 					       schema->max_length <= LINE_CHARACTERS_MAX
 				     : place->control == CONTROL_NUMBER;
@@ -264,7 +264,7 @@ static void put_additions(struct row *row, const struct schema *schema)
 
 	json_open(&f->req->data, "additions", '[');
 	if (node->kind == JSON_ARRAY && node->n_child < schema->max_items && (!item || item->types))
-		put_button(row, "add", 0, str_c(tr(f->req, "Item", NULL)));
+		put_button(row, "add", 0, str_c(tr(f->req, "Item", nullptr)));
 	for (int i = 0; node->kind == JSON_OBJECT && i < schema->n_member && !row->is_folded; i++) {
 		const struct schema_member *member = &schema->member[i];
 
@@ -275,7 +275,7 @@ static void put_additions(struct row *row, const struct schema *schema)
 	}
 	if (node->kind == JSON_OBJECT && schema->other_member && schema->other_member->types &&
 	    node->n_child < schema->max_members)
-		put_button(row, "add", schema->n_member, str_c(tr(f->req, "Key", NULL)));
+		put_button(row, "add", schema->n_member, str_c(tr(f->req, "Key", nullptr)));
 	json_close(&f->req->data, ']');
 }
 
@@ -283,7 +283,7 @@ static struct row open_row(struct form *f, const struct json_node *node)
 {
 	const struct row row = {f, node, .place = values_place(&f->tree, node)};
 
-	json_open(&f->req->data, NULL, '{');
+	json_open(&f->req->data, nullptr, '{');
 	json_put_str(&f->req->data, "path", node->path);
 	json_put_str(&f->req->data, "place", row.place);
 	json_put_bool(&f->req->data, "is_root", !node->parent);
@@ -337,10 +337,10 @@ static void put_menus(const struct form *f)
 {
 	json_open(&f->req->data, "menus", '[');
 	for (int i = 0; i < f->n_menu; i++) {
-		json_open(&f->req->data, NULL, '{');
+		json_open(&f->req->data, nullptr, '{');
 		json_put_int(&f->req->data, "menu_no", i + 1);
 		json_open(&f->req->data, "options", '[');
-		put_options(f, f->menu[i], str_c(NULL), true);
+		put_options(f, f->menu[i], str_c(nullptr), true);
 		json_close(&f->req->data, ']');
 		json_close(&f->req->data, '}');
 	}
@@ -356,7 +356,7 @@ void form_put(struct ui_request *req, const struct job_view *view, const struct 
 	json_open(&req->data, "form", '{');
 	json_put_str(&req->data, "json", f.tree.root->json);
 	json_open(&req->data, "controls", '[');
-	put_rows(&f, f.tree.root, NULL);
+	put_rows(&f, f.tree.root, nullptr);
 	json_close(&req->data, ']');
 	put_menus(&f);
 	json_close(&req->data, '}');

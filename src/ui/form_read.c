@@ -58,10 +58,10 @@ static void read_leaf(struct reader *r, const char *key, const struct json_node 
 	} else {
 		json_put_str(&r->out, key, entered);
 		if (place.shape && place.control == CONTROL_JSON)
-			*r->error = translate_error(req, NULL, err.text);
+			*r->error = translate_error(req, nullptr, err.text);
 		else if (place.shape && place.shapes.n > 1) /* a string may pass the schema */
 			*r->error = tr(req, "{part} is not a number.", "part",
-				       values_place(&r->tree, node).p, NULL);
+				       values_place(&r->tree, node).p, nullptr);
 	}
 }
 
@@ -80,7 +80,7 @@ static const char *read_key(struct reader *r, const struct json_node *node, stru
 	const struct str key = is_untouched(entered, node->key, true) ? node->key : entered;
 
 	if (str_row(key, used, n))
-		*r->error = tr(r->tree.req, "The key “{key}” is used twice.", "key", key.p, NULL);
+		*r->error = tr(r->tree.req, "The key “{key}” is used twice.", "key", key.p, nullptr);
 	return unique_key(r, key, used, n);
 }
 
@@ -91,14 +91,14 @@ static void add_child(struct reader *r, const struct json_node *node, const stru
 	struct arena *a = r->tree.req->a;
 
 	if (node->kind == JSON_ARRAY) {
-		controls_put_blank(a, &r->out, NULL, controls_item(schema, n), NULL);
+		controls_put_blank(a, &r->out, nullptr, controls_item(schema, n), nullptr);
 	} else if (r->change.argument >= schema->n_member) {
 		controls_put_blank(a, &r->out, unique_key(r, STR_OF(""), used, n),
-				   schema->other_member, NULL);
+				   schema->other_member, nullptr);
 	} else if (!str_row(schema->member[r->change.argument].name, used, n)) {
 		controls_put_blank(a, &r->out,
 				   arena_str(a, schema->member[r->change.argument].name).p,
-				   schema->member[r->change.argument].schema, NULL);
+				   schema->member[r->change.argument].schema, nullptr);
 	}
 }
 
@@ -119,9 +119,9 @@ static void reshape(struct reader *r, const char *key, const struct json_node *n
 	const char *ignored;
 	struct reader inner = {r->tree, {.buf = &json}, .error = &ignored};
 
-	read_value(&inner, NULL, node);
+	read_value(&inner, nullptr, node);
 
-	const struct answer old = answer_of_json(a, NULL, arena_take(a, &json));
+	const struct answer old = answer_of_json(a, nullptr, arena_take(a, &json));
 
 	controls_put_shape(a, &r->out, key, shape, values_root(&old));
 }
@@ -145,7 +145,7 @@ static void read_value(struct reader *r, const char *key, const struct json_node
 	JSON_FOR_CHILDREN(child, node) {
 		if (is_asked(r, child, "remove"))
 			continue;
-		read_value(r, child->key.p ? read_key(r, child, used, n) : NULL, child);
+		read_value(r, child->key.p ? read_key(r, child, used, n) : nullptr, child);
 		n++;
 	}
 	if (is_asked(r, node, "add"))
@@ -168,7 +168,7 @@ struct change form_change(const struct ui_request *req)
 struct str form_read(struct ui_request *req, const struct profile *profile, const char **error)
 {
 	const char *shown = request_field(req, "json");
-	const struct answer base = answer_of_json(req->a, NULL, str_c(shown ? shown : ""));
+	const struct answer base = answer_of_json(req->a, nullptr, str_c(shown ? shown : ""));
 	struct buf json = BUF(PAGE_BYTES_MAX);
 	struct reader r = {values_describe(req, profile, values_root(&base)),
 			   {.buf = &json},
@@ -177,14 +177,14 @@ struct str form_read(struct ui_request *req, const struct profile *profile, cons
 	struct json_tree unused;
 	struct err err;
 
-	read_value(&r, NULL, r.tree.root);
+	read_value(&r, nullptr, r.tree.root);
 
 	const struct str read = arena_take(req->a, &json);
 
 	if (!shown)
-		*error = tr(req, "The form is not valid. Nothing was changed.", NULL);
+		*error = tr(req, "The form is not valid. Nothing was changed.", nullptr);
 	else if (!json_tree_read(req->a, read, &unused, &err))
-		*error = translate_error(req, NULL, err.text);
+		*error = translate_error(req, nullptr, err.text);
 	return read;
 }
 
@@ -197,7 +197,7 @@ void form_list_values(struct ui_request *req, struct buf *out)
 		job_view_load(req, request_number(req, "job_no", INT64_MAX), &view) ? view.profile
 										    : &unknown;
 	const char *ignored;
-	const struct answer text = answer_of_json(req->a, NULL, form_read(req, profile, &ignored));
+	const struct answer text = answer_of_json(req->a, nullptr, form_read(req, profile, &ignored));
 	const struct value_tree tree = values_describe(req, profile, values_root(&text));
 
 	for (const struct json_node *node = tree.root; node < tree.root + tree.root->size; node++) {
@@ -217,6 +217,6 @@ struct answer form_blank(struct ui_request *req, const struct profile *profile)
 {
 	struct buf json = BUF(PAGE_BYTES_MAX);
 
-	controls_put_blank(req->a, &(struct json_out){.buf = &json}, NULL, profile->schema, NULL);
+	controls_put_blank(req->a, &(struct json_out){.buf = &json}, nullptr, profile->schema, nullptr);
 	return answer_of_json(req->a, profile->schema, arena_take(req->a, &json));
 }

@@ -52,12 +52,12 @@ static const char *duration_of(struct ui_request *req, double seconds)
 
 	if (seconds < MINUTE_S)
 		return tr(req, "{n} s", "n", arena_printf(req->a, "%.*f", seconds < 10, seconds).p,
-			  NULL);
+			  nullptr);
 	if (seconds < HOUR_S)
-		return tr(req, "{n} min", "n", count_of(req, floor(seconds / MINUTE_S)), NULL);
+		return tr(req, "{n} min", "n", count_of(req, floor(seconds / MINUTE_S)), nullptr);
 	if (seconds < 2 * DAY_S)
-		return tr(req, "{n} h", "n", count_of(req, floor(seconds / HOUR_S)), NULL);
-	return tr(req, "{n} days", "n", count_of(req, floor(seconds / DAY_S)), NULL);
+		return tr(req, "{n} h", "n", count_of(req, floor(seconds / HOUR_S)), nullptr);
+	return tr(req, "{n} days", "n", count_of(req, floor(seconds / DAY_S)), nullptr);
 }
 
 static bool read_time(struct ui_request *req, struct str text, struct tm *out)
@@ -67,14 +67,14 @@ static bool read_time(struct ui_request *req, struct str text, struct tm *out)
 	if (!timestamp_read(text, &unix_ms) &&
 	    !timestamp_read(arena_printf(req->a, "%.*sT00:00:00Z", STR_ARG(text)), &unix_ms))
 		return false;
-	return gmtime_r(&(time_t){unix_ms / 1000}, out) != NULL;
+	return gmtime_r(&(time_t){unix_ms / 1000}, out) != nullptr;
 }
 
 /* The program stays in the C locale, where the months have their English names. */
 static const char *date_of(struct ui_request *req, const struct tm *t)
 {
 	struct tm now;
-	const bool has_year = gmtime_r(&(time_t){time(NULL)}, &now)->tm_year != t->tm_year;
+	const bool has_year = gmtime_r(&(time_t){time(nullptr)}, &now)->tm_year != t->tm_year;
 	char *text = arena_alloc(req->a, DATE_BYTES_MAX);
 
 	if (req->language == LANG_JA)
@@ -120,7 +120,7 @@ struct str format_words(struct ui_request *req, struct str name)
 
 	if (str_starts(name, tool.p))
 		return str_c(tr(req, "Tool “{name}”", "name",
-				format_words(req, str_sub(name, tool.n, name.n)).p, NULL));
+				format_words(req, str_sub(name, tool.n, name.n)).p, nullptr));
 	for (size_t i = 0; i < name.n; i++)
 		buf_putc(&words, name.p[i] == '_' ? ' ' : name.p[i]);
 	return name.n ? arena_take(req->a, &words) : name;

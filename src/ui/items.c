@@ -59,15 +59,15 @@ static const char *with_place(const struct search *s, const char *fault,
 			      struct quotation_place found)
 {
 	struct ui_request *req = s->req;
-	const char *place = tr(req, "No source has the quoted words.", NULL);
+	const char *place = tr(req, "No source has the quoted words.", nullptr);
 
 	if (found.source) {
 		const char *id = arena_str(req->a, found.source->id).p;
 		const char *page = arena_int(req->a, found.first_page).p;
 
 		place = found.first_page ? tr(req, "The quoted words are on page {page} of {id}.",
-					      "page", page, "id", id, NULL)
-					 : tr(req, "The quoted words are in {id}.", "id", id, NULL);
+					      "page", page, "id", id, nullptr)
+					 : tr(req, "The quoted words are in {id}.", "id", id, nullptr);
 		json_put_str(&req->data, "found_link",
 			     arena_printf(req->a, "/source?job=%s&no=%d&page=%s&at=%lld",
 					  s->view->job_no,
@@ -83,11 +83,11 @@ static void show_without_words(const struct search *s, struct sources *sources, 
 {
 	const struct source *source = &s->view->job.spec.sources[no];
 	const struct span span = source_pages(source, page, page);
-	const char *fault = page > 0 ? sources_page_fault(s->req, source, page) : NULL;
+	const char *fault = page > 0 ? sources_page_fault(s->req, source, page) : nullptr;
 
 	if (page > 0 && !fault)
 		fault = tr(s->req, "The quoted words are not on page {page}.", "page",
-			   arena_int(s->req->a, page).p, NULL);
+			   arena_int(s->req->a, page).p, nullptr);
 	if (span.n > 0)
 		sources_show_span(sources, no, span, false, with_place(s, fault, found));
 	else
@@ -102,19 +102,19 @@ void items_show(struct ui_request *req, const struct job_view *view, struct sour
 	const int64_t page = evidence_item_page(&item->nodes);
 	const struct source *named = item->nodes.source ? str_row(item->nodes.source->text,
 								  spec->sources, spec->n_source)
-							: NULL;
+							: nullptr;
 	const source_set among = named ? (source_set)1 << (named - spec->sources) : ALL_SOURCES;
 	struct quotation_place found = find(&s, among, MAX(page, 0));
 
 	if (item->names->source.p && !named) {
 		sources_show_note(sources, -1,
-				  with_place(&s, tr(req, "The job has no such source.", NULL),
+				  with_place(&s, tr(req, "The job has no such source.", nullptr),
 					     find(&s, ALL_SOURCES, 0)));
 	} else if (found.source) {
-		const char *fault = page > 0 ? sources_page_fault(req, found.source, page) : NULL;
+		const char *fault = page > 0 ? sources_page_fault(req, found.source, page) : nullptr;
 
 		if (item->names->page.p && (page < 0 || (!page && found.first_page)))
-			fault = tr(req, "The item names no valid page.", NULL);
+			fault = tr(req, "The item names no valid page.", nullptr);
 		sources_show_span(sources, (int)(found.source - spec->sources), found.span, true,
 				  fault);
 	} else {

@@ -86,7 +86,7 @@ static const char *profile_label(const struct ui_request *req, const struct job_
 	const struct name_label *label =
 		str_row(name, view->profile->label, view->profile->n_label);
 
-	return label ? label->text[req->language].p : NULL;
+	return label ? label->text[req->language].p : nullptr;
 }
 
 const char *job_view_label(struct ui_request *req, const struct job_view *view, struct str name)
@@ -112,14 +112,14 @@ static const char *label_of_failure(struct ui_request *req, const struct job_vie
 {
 	if (!root)
 		return failed->check->field.p ? job_view_label(req, view, failed->check->field)
-					      : NULL;
+					      : nullptr;
 	if (failed->check == &schema_check) /* its sentence has the path */
-		return NULL;
+		return nullptr;
 
 	const struct value_tree tree = values_describe(req, view->profile, root);
 	const struct json_node *node = job_view_failed_value(req->a, root, failed);
 
-	return node->parent ? arena_str(req->a, values_place(&tree, node)).p : NULL;
+	return node->parent ? arena_str(req->a, values_place(&tree, node)).p : nullptr;
 }
 
 const char *job_view_check_message(struct ui_request *req, const struct job_view *view,
@@ -175,7 +175,7 @@ void job_view_put_matches(struct ui_request *req, const struct json *row)
 
 	if (member_bool(row, "is_typed"))
 		marks = request_query(req, SQL(ui_matches_spans),
-				      answer_of_json(req->a, NULL, body).text.p,
+				      answer_of_json(req->a, nullptr, body).text.p,
 				      member_str(row, "pattern").p);
 	passages_put_marks(req, "excerpt", job_view_format_of(row), body, marks, true);
 }
@@ -225,7 +225,7 @@ struct str job_view_variable(const struct job_view *view, enum variable_type typ
 	for (int i = 0; i < view->job.n_variable; i++)
 		if (view->job.variable[i].typed.type == type)
 			return view->job.variable[i].typed.value;
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 bool job_view_is_subject(struct str field)
@@ -277,7 +277,7 @@ static struct str find_subject(struct arena *a, const struct job_view *view)
 			return profile_fixes(view->profile, name[i])
 				       ? output_frame(a, view->profile, &view->job, name[i]).after
 				       : answer_part(&view->text, name[i]);
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 void job_view_put_heading(struct ui_request *req, const struct json *row)
@@ -305,7 +305,7 @@ enum { WORD_BYTES_MAX = 20 }; /* a longer value may wrap in its cell */
 
 static struct str label_of(struct ui_request *req, const struct job_view *view, struct str name)
 {
-	const char *label = view ? profile_label(req, view, name) : NULL;
+	const char *label = view ? profile_label(req, view, name) : nullptr;
 
 	return label ? str_c(label) : format_words(req, name);
 }
@@ -370,7 +370,7 @@ static int put_item(struct json_out *out, const struct list_table *t, int first)
 
 	while (end < t->n_value && t->path[end].item == t->path[first].item)
 		end++;
-	json_open(out, NULL, '{');
+	json_open(out, nullptr, '{');
 	json_put_int(out, "no", t->path[first].item + 1);
 	json_open(out, "cells", '[');
 	for (int column = 0; column < t->n_column; column++) {
@@ -378,9 +378,9 @@ static int put_item(struct json_out *out, const struct list_table *t, int first)
 
 		while (i < end && t->column_of[i] != column)
 			i++;
-		const struct str value = i < end ? t->value[i]->value : str_c(NULL);
+		const struct str value = i < end ? t->value[i]->value : str_c(nullptr);
 
-		json_open(out, NULL, '{');
+		json_open(out, nullptr, '{');
 		json_put_str(out, "value", value);
 		json_put_bool(out, "is_word", value.n <= WORD_BYTES_MAX && !str_has(value, " "));
 		json_close(out, '}');
@@ -393,12 +393,12 @@ static int put_item(struct json_out *out, const struct list_table *t, int first)
 static void put_table(struct ui_request *req, const struct job_view *view,
 		      const struct list_table *t)
 {
-	json_open(&req->data, NULL, '{');
+	json_open(&req->data, nullptr, '{');
 	json_put_str(&req->data, "label", label_of(req, view, t->path[0].list));
 	json_put_bool(&req->data, "is_private", t->value[0]->is_private);
 	json_open(&req->data, "columns", '[');
 	for (int i = 0; i < t->n_column && (t->n_column > 1 || t->column[0].n); i++)
-		json_put_str(&req->data, NULL, label_of(req, view, t->column[i]));
+		json_put_str(&req->data, nullptr, label_of(req, view, t->column[i]));
 	json_close(&req->data, ']');
 	json_open(&req->data, "items", '[');
 	for (int i = 0; i < t->n_value;)
@@ -444,7 +444,7 @@ void job_view_put_variables(struct ui_request *req, const struct job_view *view,
 		n_private += variable[i].is_private;
 		if (list_path_of(variable[i].name).list.p)
 			continue;
-		json_open(&req->data, NULL, '{');
+		json_open(&req->data, nullptr, '{');
 		json_put_str(&req->data, "label", label_of(req, view, variable[i].name));
 		json_put_str(&req->data, "value", variable[i].value);
 		json_put_bool(&req->data, "is_private", variable[i].is_private);
@@ -519,10 +519,10 @@ void job_view_put_context(struct ui_request *req, const struct job_view *view)
 		const struct str text = localized_text(&view->profile->constraint[i], spec->locale);
 
 		if (text.p)
-			json_put_str(&req->data, NULL, text);
+			json_put_str(&req->data, nullptr, text);
 	}
 	for (int i = 0; i < spec->n_constraint; i++)
-		json_put_str(&req->data, NULL, spec->constraint[i]);
+		json_put_str(&req->data, nullptr, spec->constraint[i]);
 	json_close(&req->data, ']');
 	if (sources_are_long(spec)) {
 		long_sources_put(req, view);
@@ -530,7 +530,7 @@ void job_view_put_context(struct ui_request *req, const struct job_view *view)
 	}
 	json_open(&req->data, "sources", '[');
 	for (int i = 0; i < spec->n_source; i++) {
-		json_open(&req->data, NULL, '{');
+		json_open(&req->data, nullptr, '{');
 		json_put_str(&req->data, "id", spec->sources[i].id);
 		json_put_str(&req->data, "title", spec->sources[i].title);
 		json_put_str(&req->data, "text", spec->sources[i].text);

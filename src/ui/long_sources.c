@@ -47,7 +47,7 @@ static void put_pages(struct json_out *out, struct page_marks *m, struct span sp
 	while (rest.n > 0 && str_part(&rest, "\f", &text)) {
 		if (text.n == 0)
 			continue;
-		json_open(out, NULL, '{');
+		json_open(out, nullptr, '{');
 		json_put_int(out, "page_no", page_mark_at(m, span_of(m->source->text, text).at));
 		json_put_str(out, "piece", text);
 		json_put_bool(out, "is_kept", is_kept);
@@ -82,7 +82,7 @@ static void put_excerpts(struct ui_request *req, const struct source *source, in
 	json_open(&req->data, "listed", '[');
 	for (; e < end && e->n <= *room; e++) {
 		*room -= e->n;
-		json_open(&req->data, NULL, '{');
+		json_open(&req->data, nullptr, '{');
 		json_put_int(&req->data, "at", e->at);
 		long_sources_put_pieces(req, &marks, *e);
 		json_close(&req->data, '}');
@@ -105,7 +105,7 @@ void long_sources_put(struct ui_request *req, const struct job_view *view)
 	}
 	json_open(out, "long_sources", '[');
 	for (int i = 0; i < spec->n_source; i++) {
-		json_open(out, NULL, '{');
+		json_open(out, nullptr, '{');
 		json_put_str(out, "id", spec->sources[i].id);
 		json_put_str(out, "title", spec->sources[i].title);
 		request_put(req, "source_link",

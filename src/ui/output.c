@@ -28,7 +28,7 @@ static bool put_recipient(struct ui_request *req, const struct job_view *view)
 	const struct str to =
 		view->profile->send ? email_recipients(req->a, view->profile, &view->job) : own;
 	const struct str name =
-		!to.p || str_eq(to, own) ? job_view_variable(view, VARIABLE_NAME) : str_c(NULL);
+		!to.p || str_eq(to, own) ? job_view_variable(view, VARIABLE_NAME) : str_c(nullptr);
 
 	json_put_str(&req->data, "to_name", name);
 	json_put_str(&req->data, "to_email", to);
@@ -67,7 +67,7 @@ void job_view_put_output(struct ui_request *req, const struct job_view *view,
 		      str_is(member_str(json_get(view->row, "written"), "code"), "used"));
 	bool has_header = put_recipient(req, view);
 
-	json_put_bool(&req->data, "has_text", view->text.text.p != NULL);
+	json_put_bool(&req->data, "has_text", view->text.text.p != nullptr);
 	json_put_bool(&req->data, "is_edited",
 		      job_view_is_edited(view) || (view->job.kept && view->job.kept->edit_no));
 	json_put_bool(&req->data, "is_long", is_long(view));
@@ -78,7 +78,7 @@ void job_view_put_output(struct ui_request *req, const struct job_view *view,
 				      : runs_put_part(&l, written++, typed ? typed : &view->text);
 	json_close(&req->data, ']');
 	if (view->profile->schema)
-		output_values_put(&l, checks, typed != NULL);
+		output_values_put(&l, checks, typed != nullptr);
 	json_put_bool(&req->data, "has_header", has_header);
 	json_put_bool(&req->data, "has_remarks", l.n_remark > 0);
 	json_put_int(&req->data, "n_remarks", l.n_remark);

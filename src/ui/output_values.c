@@ -41,7 +41,7 @@ static struct notes find_notes(const struct layout *l, const struct answer *text
 				 (struct note){root == own ? node : values_counterpart(node, root),
 					       r->no, remark_tone(r),
 					       r->failed ? r->failed->sentence[l->req->language]
-							 : str_c(NULL),
+							 : str_c(nullptr),
 					       r->issue});
 	}
 	for (int i = 0; i < n_failed; i++) {
@@ -64,9 +64,9 @@ static struct notes find_notes(const struct layout *l, const struct answer *text
 		const char *message =
 			figure->is_misplaced
 				? tr(l->req, "Confirm {figure}, which is not on the cited page.",
-				     "figure", words, NULL)
+				     "figure", words, nullptr)
 				: tr(l->req, "Confirm {figure}, which is not in the job’s data.",
-				     "figure", words, NULL);
+				     "figure", words, nullptr);
 
 		add_note(&all, (struct note){json_node_at(root, figure->span.at), .tone = "warn",
 					     .message = str_c(message)});
@@ -89,7 +89,7 @@ void job_view_put_form(struct ui_request *req, const struct job_view *view,
 static void put_pins_only(struct layout *l)
 {
 	json_open(&l->req->data, "runs", '[');
-	json_open(&l->req->data, NULL, '{');
+	json_open(&l->req->data, nullptr, '{');
 	runs_put_pins(l, span_end(l->part) - 1);
 	json_close(&l->req->data, '}');
 	runs_put_omissions(l, span_end(l->part));
@@ -107,7 +107,7 @@ static void put_value(struct layout *l, struct notes notes, const struct json_no
 
 	l->has_items |= has_passage;
 	runs_begin_part(l, i);
-	json_open(out, NULL, '{');
+	json_open(out, nullptr, '{');
 	json_put_str(out, "field",
 		     has_passage || node->path.n <= PATH_BYTES_MAX ? node->path : STR_OF(""));
 	json_put_str(out, "label", values_label(&l->tree, node));
@@ -126,7 +126,7 @@ static void put_value(struct layout *l, struct notes notes, const struct json_no
 	JSON_FOR_CHILDREN(child, node)
 		put_value(l, notes, child);
 	if (node->n_child)
-		json_put_raw(out, NULL, STR_OF("{\"is_end\":true}"));
+		json_put_raw(out, nullptr, STR_OF("{\"is_end\":true}"));
 }
 
 /* A template can print any value, so the members that have one are shown again, as released. */
@@ -143,7 +143,7 @@ static void put_templated(const struct layout *l)
 
 		if (!member)
 			continue;
-		json_open(&req->data, NULL, '{');
+		json_open(&req->data, nullptr, '{');
 		request_put(req, "label", job_view_label(req, l->view, key));
 		json_put_str(&req->data, "rendered", member->text);
 		json_close(&req->data, '}');
@@ -158,7 +158,7 @@ void output_values_put(struct layout *l, struct failed_checks checks, bool has_f
 
 	json_open(&l->req->data, "values", '[');
 	if (l->tree.root)
-		put_value(l, find_notes(l, &text, NULL), l->tree.root);
+		put_value(l, find_notes(l, &text, nullptr), l->tree.root);
 	json_close(&l->req->data, ']');
 	if (l->tree.root && view->profile->n_template)
 		put_templated(l);

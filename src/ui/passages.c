@@ -34,7 +34,7 @@ static void close_quote(const struct quote *q)
 
 static void put_run(struct quote *q, const char *kind, struct str text, const struct json *mark)
 {
-	json_open(&q->req->data, NULL, '{');
+	json_open(&q->req->data, nullptr, '{');
 	request_put(q->req, "kind", kind);
 	json_put_str(&q->req->data, "run", text);
 	request_put_json(q->req, "mark", mark);
@@ -50,11 +50,11 @@ static void put_context(struct quote *q, struct str text, bool follows, bool pre
 	const char *gap = !follows ? "… " : !precedes ? " …" : " …\n… ";
 
 	if (head.n + tail.n + CONTEXT_BYTES / 2 >= text.n) {
-		put_run(q, "kept", text, NULL);
+		put_run(q, "kept", text, nullptr);
 		return;
 	}
 	put_run(q, "kept", arena_printf(q->req->a, "%.*s%s%.*s", STR_ARG(head), gap, STR_ARG(tail)),
-		NULL);
+		nullptr);
 	q->is_abridged = true;
 }
 
@@ -90,7 +90,7 @@ static void put_rendered_runs(void *context, struct span span, struct str shown)
 	for (int64_t at = span.at;;) {
 		for (; p->next < p->n && span_end(p->span[p->next]) <= at; p->next++) {
 			if (p->passage[p->next].deleted.p)
-				put_run(&p->quote, "deleted", p->passage[p->next].deleted, NULL);
+				put_run(&p->quote, "deleted", p->passage[p->next].deleted, nullptr);
 			p->has_pin = false;
 		}
 		if (at == span_end(span) && !shown.p)
@@ -101,7 +101,7 @@ static void put_rendered_runs(void *context, struct span span, struct str shown)
 			next.n && next.at <= (shown.p && span.n ? span_end(span) - 1 : at);
 		const int64_t edge = is_inside ? span_end(next) : next.at;
 		const int64_t end = shown.p || edge > span_end(span) ? span_end(span) : edge;
-		const struct json *mark = is_inside ? p->passage[p->next].mark : NULL;
+		const struct json *mark = is_inside ? p->passage[p->next].mark : nullptr;
 
 		put_run(&p->quote,
 			!is_inside   ? "kept"
@@ -110,7 +110,7 @@ static void put_rendered_runs(void *context, struct span span, struct str shown)
 				     : "flagged",
 			shown.p ? shown : span_text(p->text, span_between(at, end)), mark);
 		p->has_pin |= is_inside;
-		shown = str_c(NULL);
+		shown = str_c(nullptr);
 		at = end;
 	}
 }
@@ -240,7 +240,7 @@ enum text_form passages_form_of(const struct profile *profile)
 
 static const struct json_node *tree_of(struct arena *a, struct str json)
 {
-	const struct answer text = answer_of_json(a, NULL, json);
+	const struct answer text = answer_of_json(a, nullptr, json);
 
 	return values_root(&text);
 }
@@ -297,7 +297,7 @@ void passages_put_changes(struct ui_request *req, const char *key, enum text_for
 			put_context(&q, run[i].text, i > 0, i < n - 1);
 		else
 			put_run(&q, run[i].kind == DIFF_DELETED ? "deleted" : "inserted",
-				run[i].text, NULL);
+				run[i].text, nullptr);
 	}
 	close_quote(&q);
 }
@@ -364,17 +364,17 @@ void passages_put_marks(struct ui_request *req, const char *key, enum text_form 
 		if (may_abridge)
 			put_context(&q, between, i > 0, true);
 		else
-			put_run(&q, "kept", between, NULL);
+			put_run(&q, "kept", between, nullptr);
 		put_run(&q, "flagged", take(&rest, end - (int64_t)(text.n - rest.n)), mark);
 	}
 	if (may_abridge && json_size(marks)) {
 		put_context(&q, rest, true, false);
 	} else if (may_abridge && rest.n > BEGINNING_BYTES) {
-		put_run(&q, "kept", take(&rest, BEGINNING_BYTES), NULL);
-		put_run(&q, "kept", STR_OF("…"), NULL);
+		put_run(&q, "kept", take(&rest, BEGINNING_BYTES), nullptr);
+		put_run(&q, "kept", STR_OF("…"), nullptr);
 		q.is_abridged = true;
 	} else {
-		put_run(&q, "kept", rest, NULL);
+		put_run(&q, "kept", rest, nullptr);
 	}
 	close_quote(&q);
 }

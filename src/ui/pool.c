@@ -26,7 +26,7 @@ struct pool *pool_new(const char *conninfo)
 
 	pool->conninfo = conninfo;
 	sem_init(&pool->n_free, 0, CONNECTIONS);
-	pthread_mutex_init(&pool->lock, NULL);
+	pthread_mutex_init(&pool->lock, nullptr);
 	return pool;
 }
 
@@ -39,10 +39,10 @@ void pool_free(struct pool *pool)
 
 struct pg *pool_acquire(struct pool *pool, struct err *err)
 {
-	if (sem_timedwait(&pool->n_free, &(struct timespec){.tv_sec = time(NULL) + WAIT_S}) != 0)
-		return ERR_SET(err, NULL, "all database connections were busy for %d s", WAIT_S);
+	if (sem_timedwait(&pool->n_free, &(struct timespec){.tv_sec = time(nullptr) + WAIT_S}) != 0)
+		return ERR_SET(err, nullptr, "all database connections were busy for %d s", WAIT_S);
 	pthread_mutex_lock(&pool->lock);
-	struct pg *pg = pool->n_idle ? pool->idle[--pool->n_idle] : NULL;
+	struct pg *pg = pool->n_idle ? pool->idle[--pool->n_idle] : nullptr;
 	pthread_mutex_unlock(&pool->lock);
 
 	if (pg && pg_script(pg, "", err) == ST_OK)
@@ -55,7 +55,7 @@ struct pg *pool_acquire(struct pool *pool, struct err *err)
 			return pg;
 	}
 	pool_release(pool, pg, true);
-	return NULL;
+	return nullptr;
 }
 
 void pool_release(struct pool *pool, struct pg *pg, bool had_error)

@@ -14,15 +14,15 @@ struct profiles *request_profiles(struct ui_request *req, const char *name, cons
 	if (profiles && (!name || profiles_named(profiles, str_c(name), &errors.first)))
 		return profiles;
 	profiles_free(profiles);
-	*error = tr(req, "The profile cannot be used: {reason}", "reason", errors.first.text, NULL);
-	return NULL;
+	*error = tr(req, "The profile cannot be used: {reason}", "reason", errors.first.text, nullptr);
+	return nullptr;
 }
 
 void request_put_profiles(struct ui_request *req, const char *chosen, const struct json *costs)
 {
 	const char *error;
-	struct profiles *profiles = request_profiles(req, NULL, &error);
-	const struct profile *previous = NULL;
+	struct profiles *profiles = request_profiles(req, nullptr, &error);
+	const struct profile *previous = nullptr;
 
 	json_open(&req->data, "profiles", '[');
 	for (int i = 0; profiles && profiles_at(profiles, i); i++) {
@@ -33,7 +33,7 @@ void request_put_profiles(struct ui_request *req, const char *chosen, const stru
 
 		if (!profile || profile == previous)
 			continue;
-		json_open(&req->data, NULL, '{');
+		json_open(&req->data, nullptr, '{');
 		json_put_str(&req->data, "name", name);
 		json_put_str(&req->data, "version",
 			     str_cut(arena_hex(req->a, profile->sha, SHA_BYTES), SHORT_SHA_DIGITS));

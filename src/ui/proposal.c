@@ -16,7 +16,7 @@ const char *proposal_override_refusal(struct ui_request *req, struct failed_chec
 	for (int i = 0; i < checks.n; i++)
 		if (checks.failed[i].hard && !checks.failed[i].check->overridable)
 			return translate_name(req, "refusals", "override_forbidden");
-	return NULL;
+	return nullptr;
 }
 
 /* Each failure is hashed together with the text that it flags. An override by check name alone
@@ -61,7 +61,7 @@ static void find_added(struct ui_request *req, struct proposal *edit)
 	}
 	edit->added = added;
 	if (edit->n_added > ADDED_FIGURES_MAX && !edit->fatal_error)
-		edit->fatal_error = tr(req, "An edit can add at most 1,000 figures.", NULL);
+		edit->fatal_error = tr(req, "An edit can add at most 1,000 figures.", nullptr);
 }
 
 /* Returns the value of the `confirm` field that confirms exactly the figures of this edit. */
@@ -121,7 +121,7 @@ static bool has_confirmation(struct ui_request *req, const struct proposal *p)
 struct proposal proposal_of_edit(struct ui_request *req, const struct job_view *view,
 				 struct str *value)
 {
-	struct proposal edit = {.fatal_error = NULL};
+	struct proposal edit = {.fatal_error = nullptr};
 	int n;
 	const struct str *name = profile_parts(view->profile, &n);
 
@@ -129,11 +129,11 @@ struct proposal proposal_of_edit(struct ui_request *req, const struct job_view *
 		value[i] = str_trim(value[i]);
 		if (!edit.fatal_error && text_trim(value[i]).n == 0)
 			edit.fatal_error = tr(req, "{part} must not be empty.", "part",
-					      job_view_label(req, view, name[i]), NULL);
+					      job_view_label(req, view, name[i]), nullptr);
 	}
 	answer_join(req->a, view->profile, value, &edit.text);
 	if (answer_body(&edit.text).n > EDIT_BYTES_MAX) {
-		edit.fatal_error = tr(req, "The output is longer than 2 MB.", NULL);
+		edit.fatal_error = tr(req, "The output is longer than 2 MB.", nullptr);
 		return edit;
 	}
 	const struct draft_defect defect =
@@ -153,7 +153,7 @@ struct proposal proposal_of_edit(struct ui_request *req, const struct job_view *
 
 static struct proposal read_form(struct ui_request *req, const struct job_view *view)
 {
-	const char *error = NULL;
+	const char *error = nullptr;
 	struct str json = form_read(req, view->profile, &error);
 	struct proposal edit = proposal_of_edit(req, view, &json);
 
@@ -239,11 +239,11 @@ void proposal_put_verdict(struct ui_request *req, const struct job_view *view,
 	for (int i = 0; i < edit->checks.n; i++) {
 		if (i && failed[i].check == failed[i - 1].check)
 			continue; /* the form has the schema's other violations */
-		request_put(req, NULL, job_view_check_message(req, view, &edit->text, &failed[i]));
+		request_put(req, nullptr, job_view_check_message(req, view, &edit->text, &failed[i]));
 		n_failed++;
 	}
 	if (edit->fatal_error)
-		request_put(req, NULL, edit->fatal_error);
+		request_put(req, nullptr, edit->fatal_error);
 	json_close(&req->data, ']');
 	json_put_int(&req->data, "n_failed", n_failed);
 	json_close(&req->data, '}');
@@ -260,7 +260,7 @@ const char *proposal_refusal(struct ui_request *req, const struct proposal *p)
 		return translate_name(req, "refusals", "failed_check");
 	if (!has_token(req, "unchanged", unchanged_token(req, p)))
 		return translate_name(req, "refusals", "unchanged_issue");
-	return has_confirmation(req, p) ? NULL
+	return has_confirmation(req, p) ? nullptr
 					: translate_name(req, "refusals", "unconfirmed_figures");
 }
 
@@ -269,16 +269,16 @@ struct str proposal_override_json(struct ui_request *req, const struct proposal 
 	struct buf json = BUF(PAGE_BYTES_MAX);
 	struct json_out out = {.buf = &json};
 
-	json_open(&out, NULL, '[');
+	json_open(&out, nullptr, '[');
 	if (p->has_serious_issue || p->unchanged.n > 0 || overrides_findings(req, p))
-		json_put_str(&out, NULL, STR_OF(SERIOUS_ISSUES));
+		json_put_str(&out, nullptr, STR_OF(SERIOUS_ISSUES));
 	if (p->unchanged.n > 0 && p->has_tools && !overrides_findings(req, p))
-		json_put_str(&out, NULL, STR_OF(EXCEPT_TOOLS));
+		json_put_str(&out, nullptr, STR_OF(EXCEPT_TOOLS));
 	for (int i = 0; i < p->checks.n; i++)
 		if (p->checks.failed[i].hard)
-			json_put_str(&out, NULL, p->checks.failed[i].check->name);
+			json_put_str(&out, nullptr, p->checks.failed[i].check->name);
 	if (p->n_added > 0)
-		json_put_str(&out, NULL, STR_OF(CONFIRMED_FIGURES));
+		json_put_str(&out, nullptr, STR_OF(CONFIRMED_FIGURES));
 	json_close(&out, ']');
 	return arena_take(req->a, &json);
 }

@@ -40,7 +40,7 @@ struct count_cache *count_cache_new(void)
 {
 	struct count_cache *cache = mem_new(struct count_cache);
 
-	pthread_mutex_init(&cache->lock, NULL);
+	pthread_mutex_init(&cache->lock, nullptr);
 	buf_init(&cache->json, PAGE_BYTES_MAX);
 	return cache;
 }
@@ -72,7 +72,7 @@ static const char *filter_value(struct ui_request *req, const char *name)
 		    text_is_utf8(str_c(value)))
 			return value;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static struct filter read_filter(struct ui_request *req)
@@ -132,7 +132,7 @@ static const struct json *load_counts(struct ui_request *req)
 	if (req->counts)
 		return req->counts;
 
-	req->counts = request_query_params(req, SQL(review_counts), NULL, 0);
+	req->counts = request_query_params(req, SQL(review_counts), nullptr, 0);
 	const struct queue_size all = sum_counts(req->counts, NO_FILTER);
 	pthread_mutex_lock(&shared->lock);
 	buf_clear(&shared->json);
@@ -182,7 +182,7 @@ static void put_option(struct ui_request *req, struct filter *filter, const char
 	const char *selected = *member;
 
 	*member = value;
-	json_open(&req->data, NULL, '{');
+	json_open(&req->data, nullptr, '{');
 	request_put(req, "value", value);
 	json_put_int(&req->data, "n", sum_counts(load_counts(req), *filter).n_open);
 	json_put_bool(&req->data, "is_chosen", str_is(str_c(selected), value));
@@ -220,10 +220,10 @@ bool queue_put_filter(struct ui_request *req)
 	request_put(req, "only_language", filter.language);
 	request_put(req, "only_batch", filter.batch);
 	request_put(req, "only_reason", filter.reason);
-	put_options(req, "languages", &filter, &filter.language, NULL);
-	put_options(req, "batches", &filter, &filter.batch, NULL);
+	put_options(req, "languages", &filter, &filter.language, nullptr);
+	put_options(req, "batches", &filter, &filter.batch, nullptr);
 	put_options(req, "reasons", &filter, &filter.reason,
-		    has_high_stakes ? NOT_HIGH_STAKES : NULL);
+		    has_high_stakes ? NOT_HIGH_STAKES : nullptr);
 	json_put_int(&req->data, "n_filtered_out",
 		     queue_waiting(req) - sum_counts(load_counts(req), filter).n_open);
 	return filter.language || filter.batch || filter.reason || queue_waiting(req) > 0;
@@ -238,7 +238,7 @@ const char *queue_next(struct ui_request *req, const char *after)
 
 	if (next)
 		return json_str(next).p;
-	return after ? queue_next(req, NULL) : NULL;
+	return after ? queue_next(req, nullptr) : nullptr;
 }
 
 const char *queue_resume(struct ui_request *req, const char *job_no)
@@ -248,7 +248,7 @@ const char *queue_resume(struct ui_request *req, const char *job_no)
 
 	if (since && request_query(req, SQL(review_has_higher_priority), req->reviewer,
 				   filter.languages, filter.batch, job_no, filter.reason, since))
-		return NULL;
+		return nullptr;
 	return job_no;
 }
 
@@ -263,7 +263,7 @@ const char *queue_position(struct ui_request *req, const char *job_no)
 	const int64_t total = size.n_decided_today + size.n_open;
 
 	return tr(req, "{n} of {total}", "n", format_count(req, n), "total",
-		  format_count(req, MAX(total, n)), NULL);
+		  format_count(req, MAX(total, n)), nullptr);
 }
 
 static const char *with_filter(struct ui_request *req, const char *link)

@@ -129,7 +129,7 @@ static void put_deletion(struct layout *l, struct span span)
 
 static void put_link(struct layout *l, struct str text, int passage_no)
 {
-	json_open(&l->req->data, NULL, '{');
+	json_open(&l->req->data, nullptr, '{');
 	json_put_str(&l->req->data, "text", text);
 	json_put_int(&l->req->data, "passage_no", passage_no);
 	json_close(&l->req->data, '}');
@@ -180,7 +180,7 @@ static void put_remark(struct layout *l, const struct remark *remark)
 {
 	struct json_out *out = &l->req->data;
 	const struct json_node *node =
-		l->tree.root && remark->span.n ? json_node_at(l->tree.root, remark->span.at) : NULL;
+		l->tree.root && remark->span.n ? json_node_at(l->tree.root, remark->span.at) : nullptr;
 	const struct span quoted =
 		node ? span_overlap(remark->span,
 				    (struct span){node->span.at, (int64_t)node->text.n})
@@ -188,9 +188,9 @@ static void put_remark(struct layout *l, const struct remark *remark)
 	const struct str quote =
 		remark->quote.p ? remark->quote : span_text(l->view->text.text, quoted);
 
-	json_open(out, NULL, '{');
+	json_open(out, nullptr, '{');
 	json_put_int(out, "no", remark->no);
-	request_put(l->req, "key", remark->no < 10 ? format_count(l->req, remark->no) : NULL);
+	request_put(l->req, "key", remark->no < 10 ? format_count(l->req, remark->no) : nullptr);
 	request_put(l->req, "tone", remark_tone(remark));
 	json_put_bool(out, "is_serious", remark->is_serious);
 	json_put_bool(out, "is_flagged", node || quote.n);
@@ -266,7 +266,7 @@ static bool keeps_flag(const struct layout *l, struct comparison texts, struct s
 	const struct json_node *new = values_counterpart(old, values_root(texts.edited));
 
 	if (!new || old->kind != JSON_STRING || !old->text.n)
-		return new != NULL &&str_eq(old->json, new->json);
+		return new != nullptr &&str_eq(old->json, new->json);
 	texts.draft = text_normalize(a, old->text);
 	texts.edit = text_normalize(a, new->text);
 	return keeps_passage(a, texts,

@@ -19,7 +19,7 @@ struct writer {
 static void put_tag(struct writer *w, const char *start_tag, const char *end_tag, const char *style,
 		    int first_number)
 {
-	json_open(w->out, NULL, '{');
+	json_open(w->out, nullptr, '{');
 	request_put(w->r->req, "start_tag", start_tag);
 	request_put(w->r->req, "end_tag", end_tag);
 	request_put(w->r->req, "style", style);
@@ -34,23 +34,23 @@ static void put_element(struct writer *w, const struct markdown_piece *piece)
 	const char *tag = is_title ? "h2" : piece->tag;
 
 	if (piece->kind == MARKDOWN_START)
-		put_tag(w, tag, NULL, is_title ? "title" : piece->align, piece->first_number);
+		put_tag(w, tag, nullptr, is_title ? "title" : piece->align, piece->first_number);
 	else if (strcmp(tag, "br") != 0 && strcmp(tag, "hr") != 0)
-		put_tag(w, NULL, tag, NULL, 0);
+		put_tag(w, nullptr, tag, nullptr, 0);
 }
 
 static void put_fixed(struct writer *w, struct str text)
 {
 	if (!text.n)
 		return;
-	json_open(w->out, NULL, '{');
+	json_open(w->out, nullptr, '{');
 	json_put_str(w->out, "fixed_text", text);
 	json_close(w->out, '}');
 }
 
 static void put_written(struct writer *w, struct span span, struct str shown)
 {
-	json_open(w->out, NULL, '{');
+	json_open(w->out, nullptr, '{');
 	json_open(w->out, "inlines", '[');
 	w->r->put_runs(w->r->context, span, shown);
 	json_close(w->out, ']');
@@ -71,11 +71,11 @@ static void put_hidden_marks(struct writer *w, int64_t end)
 		const int *n_visible = w->n_visible + (whole.n ? whole.at - r->field.at : 0);
 
 		if (mark.n == 0 && mark.at >= w->done) {
-			put_written(w, mark, str_c(NULL));
+			put_written(w, mark, str_c(nullptr));
 		} else if (span.n > 0 && n_visible[whole.n] == n_visible[0]) {
-			put_tag(w, "span", NULL, "markup", 0);
-			put_written(w, span, str_c(NULL));
-			put_tag(w, NULL, "span", NULL, 0);
+			put_tag(w, "span", nullptr, "markup", 0);
+			put_written(w, span, str_c(nullptr));
+			put_tag(w, nullptr, "span", nullptr, 0);
 		}
 	}
 }
@@ -113,7 +113,7 @@ static void put_text(struct writer *w, int i)
 
 		put_fixed(w, str_sub(piece->text, 0, n_before));
 		put_written(w, own,
-			    str_eq(shown, span_text(w->r->text, own)) ? str_c(NULL) : shown);
+			    str_eq(shown, span_text(w->r->text, own)) ? str_c(nullptr) : shown);
 		put_fixed(w, str_sub(piece->text, n_before + shown.n, piece->text.n));
 	}
 	put_hidden_marks(w, markup_end(w, i));
@@ -147,12 +147,12 @@ static void put_deleted_lines(struct writer *w, const struct markdown_piece *pie
 	if (mark->at < w->done || mark->at > last)
 		return;
 	if (is_row)
-		put_tag(w, "tr", NULL, NULL, 0);
-	put_tag(w, tag, NULL, "deleted", 0);
-	put_written(w, *mark, str_c(NULL));
-	put_tag(w, NULL, tag, NULL, 0);
+		put_tag(w, "tr", nullptr, nullptr, 0);
+	put_tag(w, tag, nullptr, "deleted", 0);
+	put_written(w, *mark, str_c(nullptr));
+	put_tag(w, nullptr, tag, nullptr, 0);
 	if (is_row)
-		put_tag(w, NULL, "tr", NULL, 0);
+		put_tag(w, nullptr, "tr", nullptr, 0);
 	w->next_mark++;
 }
 
@@ -220,9 +220,9 @@ static void put_field(struct writer *w, int from, int to)
 		if (is_shown) {
 			put_pieces(w, i, end);
 		} else if (!is_in_gap) {
-			put_tag(w, "p", NULL, "gap", 0);
+			put_tag(w, "p", nullptr, "gap", 0);
 			put_fixed(w, STR_OF("…"));
-			put_tag(w, NULL, "p", NULL, 0);
+			put_tag(w, nullptr, "p", nullptr, 0);
 			w->r->is_abridged = true;
 		}
 		is_in_gap = !is_shown;
@@ -312,7 +312,7 @@ struct str rendering_quote(struct arena *a, struct markdown_pieces *rest, struct
 /* What separates the text of an element from the text before it. */
 static const char *gap_before(struct str tag)
 {
-	static const char *const inline_tags[] = {"u", "em", "strong", "code", "s", NULL};
+	static const char *const inline_tags[] = {"u", "em", "strong", "code", "s", nullptr};
 
 	if (str_is(tag, "td") || str_is(tag, "th"))
 		return " · ";

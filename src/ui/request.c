@@ -29,21 +29,21 @@ const char *request_field(const struct ui_request *req, const char *name)
 {
 	const char *value = http_exchange_field(req->exchange, name);
 
-	return value && *value ? value : NULL;
+	return value && *value ? value : nullptr;
 }
 
 const char *request_batch(const struct ui_request *req, const char *name)
 {
 	const struct str value = content_clean_batch(req->a, str_c(request_field(req, name)));
 
-	return value.n ? value.p : NULL;
+	return value.n ? value.p : nullptr;
 }
 
 const char *request_number(const struct ui_request *req, const char *name, int64_t max)
 {
 	const char *value = request_field(req, name);
 
-	return str_to_int(str_c(value), 0, max, &(int64_t){0}) ? value : NULL;
+	return str_to_int(str_c(value), 0, max, &(int64_t){0}) ? value : nullptr;
 }
 
 const char *request_date(const struct ui_request *req, const char *name)
@@ -51,7 +51,7 @@ const char *request_date(const struct ui_request *req, const char *name)
 	const char *value = request_field(req, name);
 
 	if (!value || !timestamp_is_day(str_c(value)))
-		return NULL;
+		return nullptr;
 	return value;
 }
 
@@ -62,7 +62,7 @@ const char *request_uuid(const struct ui_request *req, const char *name)
 
 	for (size_t i = 0; value && i < sizeof(form); i++) {
 		if (form[i] == 'x' ? !isxdigit((unsigned char)value[i]) : value[i] != form[i])
-			return NULL;
+			return nullptr;
 	}
 	return value;
 }
@@ -92,10 +92,10 @@ const struct json *request_parse(struct ui_request *req, struct str text)
 	struct err err;
 
 	if (!text.p)
-		return NULL;
+		return nullptr;
 	if (json_read_stored(text, &document->root, &err) != JSON_OK) {
 		request_fail(req, &err);
-		return NULL;
+		return nullptr;
 	}
 	document->next = req->documents;
 	req->documents = document;
@@ -118,17 +118,17 @@ const struct json *request_try_params(struct ui_request *req, const char **refus
 	struct err err;
 
 	if (refusal)
-		*refusal = NULL;
+		*refusal = nullptr;
 	if (req->failed)
-		return NULL;
+		return nullptr;
 	if (pg_query(req->pg, sql, param, n, &rows, &err) != ST_OK) {
 		if (refusal && (pg_was_refused(req->pg) || str_is(str_c(err.code), "locked")))
 			*refusal = translate_error(req, err.code, err.text);
 		else
 			request_fail(req, &err);
-		return NULL;
+		return nullptr;
 	}
-	const struct json *answer = pg_n(rows) ? request_parse(req, pg_text(rows, 0, 0)) : NULL;
+	const struct json *answer = pg_n(rows) ? request_parse(req, pg_text(rows, 0, 0)) : nullptr;
 	pg_rows_free(rows);
 	return answer;
 }
@@ -136,7 +136,7 @@ const struct json *request_try_params(struct ui_request *req, const char **refus
 const struct json *request_query_params(struct ui_request *req, const char *sql,
 					const char *const *param, int n)
 {
-	return request_try_params(req, NULL, sql, param, n);
+	return request_try_params(req, nullptr, sql, param, n);
 }
 
 /* ---- operations ---- */
@@ -174,7 +174,7 @@ const char *request_refusal(struct ui_request *req)
 	struct err err;
 
 	if (!failure->status)
-		return NULL;
+		return nullptr;
 	/* A refusal has a code, or is no fault of the database. It may come in a transaction. */
 	if (!failure->code &&
 	    (failure->status == EXIT_UNAVAILABLE || failure->status == EXIT_TEMPORARY))
@@ -182,7 +182,7 @@ const char *request_refusal(struct ui_request *req)
 	else if (pg_is_idle(req->pg) || pg_script(req->pg, SQL(rollback), &err) == ST_OK)
 		return translate_error(req, failure->code, arena_str(req->a, str_c(message)).p);
 	request_fail(req, &err);
-	return NULL;
+	return nullptr;
 }
 
 /* ---- template data ---- */
@@ -191,7 +191,7 @@ static void begin_data(struct ui_request *req)
 {
 	buf_clear(req->data.buf);
 	req->data.comma = false;
-	json_open(&req->data, NULL, '{');
+	json_open(&req->data, nullptr, '{');
 }
 
 void request_put(struct ui_request *req, const char *name, const char *text)
@@ -339,9 +339,9 @@ static void put_navigation(struct ui_request *req)
 
 		if (!page->title || (page->route[0].access != FOR_EVERYONE && !req->is_operator))
 			continue;
-		json_open(&req->data, NULL, '{');
+		json_open(&req->data, nullptr, '{');
 		request_put(req, "href", page->route[0].path);
-		request_put(req, "name", tr(req, page->title, NULL));
+		request_put(req, "name", tr(req, page->title, nullptr));
 		json_put_int(&req->data, "waiting",
 			     page->count_waiting ? page->count_waiting(req) : 0);
 		json_put_bool(&req->data, "current", page == current);
@@ -356,7 +356,7 @@ void request_page(struct ui_request *req, int status, const char *template, cons
 	request_put(req, "version", req->ui->version.p);
 	request_put(req, "user", req->reviewer);
 	json_put_bool(&req->data, "is_operator", req->is_operator);
-	json_put_bool(&req->data, "is_simulated", req->ui->setup.settings->simulator_url != NULL);
+	json_put_bool(&req->data, "is_simulated", req->ui->setup.settings->simulator_url != nullptr);
 	json_put_bool(&req->data, "is_form_refused", status == HTTP_UNPROCESSABLE);
 	request_put(req, "token", access_token(req));
 	put_navigation(req);
@@ -369,14 +369,14 @@ void request_error_page(struct ui_request *req, int status, const char *sentence
 	request_put_typed(req);
 	if (status == HTTP_UNAVAILABLE && !is_post(req))
 		request_put(req, "retry", request_own_link(req));
-	req->exchange->location = NULL;
+	req->exchange->location = nullptr;
 	request_page(req, status, "error", sentence);
 }
 
 void request_bad_form(struct ui_request *req)
 {
 	request_error_page(req, HTTP_BAD_REQUEST,
-			   tr(req, "The form is not valid. Nothing was changed.", NULL));
+			   tr(req, "The form is not valid. Nothing was changed.", nullptr));
 }
 
 void request_redirect(struct ui_request *req, const char *location)
@@ -404,18 +404,18 @@ void request_run(const struct ui *ui, struct http_exchange *x, const struct page
 		request_fail(req, &err);
 	else if (route->access != FOR_EVERYONE && !req->is_operator)
 		request_error_page(req, HTTP_FORBIDDEN,
-				   tr(req, "Only operators can use this page.", NULL));
+				   tr(req, "Only operators can use this page.", nullptr));
 	else if (is_post(req) && !access_has_token(req))
 		request_error_page(req, HTTP_FORBIDDEN,
-				   tr(req, "This page is too old. Nothing was changed.", NULL));
+				   tr(req, "This page is too old. Nothing was changed.", nullptr));
 	else
 		route->handle(req);
 	if (req->is_too_large)
 		request_error_page(req, HTTP_INTERNAL_ERROR,
-				   tr(req, "This page is too large to show.", NULL));
+				   tr(req, "This page is too large to show.", nullptr));
 	else if (req->failed)
 		request_error_page(req, HTTP_UNAVAILABLE,
-				   tr(req, "The database is not responding.", NULL));
+				   tr(req, "The database is not responding.", nullptr));
 	if (req->operation)
 		context_release(&req->operation->context);
 	if (req->pg)

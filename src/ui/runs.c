@@ -18,7 +18,7 @@ enum { SELECTION_BYTES_MAX = 4000 };
 
 static struct str without_prefix(struct str s, const char *prefix)
 {
-	return str_starts(s, prefix) ? str_sub(s, strlen(prefix), s.n) : (struct str){NULL, 0};
+	return str_starts(s, prefix) ? str_sub(s, strlen(prefix), s.n) : (struct str){nullptr, 0};
 }
 
 /* Returns the index of the first figure with the same text and source. */
@@ -44,9 +44,9 @@ static const struct json *account_of(const struct layout *l, int i)
 
 	if (l->view->figure_row)
 		return member_str(l->view->figure_row[i], "derivation").p ? l->view->figure_row[i]
-									  : NULL;
+									  : nullptr;
 	if (figure->source.p || !text.p)
-		return NULL;
+		return nullptr;
 	return json_get(json_get(l->view->row, "accounts"), arena_str(l->req->a, text).p);
 }
 
@@ -57,7 +57,7 @@ static const char *origin_of(const struct layout *l, int i)
 
 	if (l->view->figure_row)
 		return member_str(l->view->figure_row[i], "origin").p;
-	return figure_origin(&l->figures, i, found ? &account : NULL);
+	return figure_origin(&l->figures, i, found ? &account : nullptr);
 }
 
 /* A page does not list the built-in `today` among the variables, so it is a place of its own. */
@@ -79,7 +79,7 @@ static void put_figure(struct layout *l, const char *key, int i)
 {
 	struct json_out *out = &l->req->data;
 	const struct draft_figure *figure = &l->figures.figure[i];
-	const struct str place = is_copied(figure) ? source_of(l, i) : str_c(NULL);
+	const struct str place = is_copied(figure) ? source_of(l, i) : str_c(nullptr);
 	const struct str variable = without_prefix(place, "variables.");
 	const struct str source = without_prefix(place, "sources.");
 
@@ -90,7 +90,7 @@ static void put_figure(struct layout *l, const char *key, int i)
 	json_put_str(out, "formula", figure->formula);
 	json_put_str(out, "variable_label", job_view_variable_label(l->req, l->view, variable));
 	json_put_str(out, "source", source);
-	json_put_str(out, "place", variable.p || source.p ? str_c(NULL) : place);
+	json_put_str(out, "place", variable.p || source.p ? str_c(nullptr) : place);
 	json_put_bool(out, "is_derived", !place.p);
 	request_put_json(l->req, "account", account_of(l, i));
 	json_close(out, '}');
@@ -101,7 +101,7 @@ void runs_put_figures(struct layout *l)
 	json_open(&l->req->data, "figures", '[');
 	for (int i = 0; i < l->figures.n; i++)
 		if (!is_copied(&l->figures.figure[i]) && first_figure(l, i) == i)
-			put_figure(l, NULL, i);
+			put_figure(l, nullptr, i);
 	json_close(&l->req->data, ']');
 }
 
@@ -162,7 +162,7 @@ void runs_put_pins(struct layout *l, int64_t at)
 	for (; l->next_flag < l->n_flag && l->flag[l->next_flag].span.at <= at; l->next_flag++) {
 		const struct flag *flag = &l->flag[l->next_flag];
 
-		json_open(&l->req->data, NULL, '{');
+		json_open(&l->req->data, nullptr, '{');
 		json_put_int(&l->req->data, "no", flag->remark->no);
 		json_put_bool(&l->req->data, "is_first", flag->span.at == flag->remark->span.at);
 		request_put(l->req, "tone", remark_tone(flag->remark));
@@ -180,7 +180,7 @@ void runs_put_omissions(struct layout *l, int64_t at)
 	for (; rest->n && span_end(rest->change->span) <= at; rest->n--, rest->change++) {
 		if (!rest->change->deleted.p)
 			continue;
-		json_open(&l->req->data, NULL, '{');
+		json_open(&l->req->data, nullptr, '{');
 		json_put_str(&l->req->data, "omitted", rest->change->deleted);
 		json_close(&l->req->data, '}');
 	}
@@ -191,21 +191,21 @@ void runs_put_omissions(struct layout *l, int64_t at)
 static int64_t put_run(struct layout *l, int64_t at, int64_t end, struct str shown)
 {
 	const struct draft_figure *figure = l->figures.figure;
-	const struct remark *worst = NULL;
+	const struct remark *worst = nullptr;
 	const struct citation *citation = l->citations.item;
 	int passage_no = 0;
 
 	if (shown.p && end > at)
 		at = end - 1;
 	runs_put_omissions(l, at);
-	json_open(&l->req->data, NULL, '{');
+	json_open(&l->req->data, nullptr, '{');
 	json_put_bool(&l->req->data, "is_added",
 		      l->changes.n && covers(l->changes.change->span, at, &end));
 	json_open(&l->req->data, "flagged_by", '[');
 	for (const struct flag *flag = l->flag; flag < l->flag + l->n_flag; flag++) {
 		if (!covers(flag->span, at, &end))
 			continue;
-		json_put_int(&l->req->data, NULL, flag->remark->no);
+		json_put_int(&l->req->data, nullptr, flag->remark->no);
 		if (!worst || flag->remark->is_serious)
 			worst = flag->remark;
 	}
@@ -230,7 +230,7 @@ static int64_t put_run(struct layout *l, int64_t at, int64_t end, struct str sho
 	}
 	json_put_int(&l->req->data, "passage_no", passage_no);
 	runs_put_pins(l, at);
-	request_put(l->req, "tone", worst ? remark_tone(worst) : NULL);
+	request_put(l->req, "tone", worst ? remark_tone(worst) : nullptr);
 	json_put_str(&l->req->data, "run",
 		     shown.p ? shown : span_text(l->view->text.text, span_between(at, end)));
 	json_close(&l->req->data, '}');
@@ -249,7 +249,7 @@ static void put_runs_of(void *layout, struct span span, struct str shown)
 void runs_put(struct layout *l, struct span span)
 {
 	json_open(&l->req->data, "runs", '[');
-	put_runs_of(l, span, str_c(NULL));
+	put_runs_of(l, span, str_c(nullptr));
 	json_close(&l->req->data, ']');
 }
 
@@ -310,7 +310,7 @@ static bool take_paragraph(struct str *rest, struct str *out)
 	bool is_in_code = false;
 	struct str line;
 
-	*out = (struct str){NULL, 0};
+	*out = (struct str){nullptr, 0};
 	while (str_part(rest, "\n", &line)) {
 		if (!str_trim(line).n && !is_in_code) {
 			if (out->p)
@@ -324,7 +324,7 @@ static bool take_paragraph(struct str *rest, struct str *out)
 		if (is_heading(line) && out->p == line.p)
 			break;
 	}
-	return out->p != NULL;
+	return out->p != nullptr;
 }
 
 /* In plain text, Markdown is shown as written, because the recipient gets it that way. */
@@ -332,7 +332,7 @@ static const char *style_of(struct str paragraph)
 {
 	if (str_starts(paragraph, "```") || str_starts(paragraph, "|"))
 		return "code";
-	return is_heading(paragraph) ? "heading" : NULL;
+	return is_heading(paragraph) ? "heading" : nullptr;
 }
 
 static void put_paragraphs(struct layout *l, struct span part)
@@ -341,13 +341,13 @@ static void put_paragraphs(struct layout *l, struct span part)
 
 	json_open(&l->req->data, "paragraphs", '[');
 	while (take_paragraph(&rest, &paragraph)) {
-		json_open(&l->req->data, NULL, '{');
+		json_open(&l->req->data, nullptr, '{');
 		request_put(l->req, "style", style_of(paragraph));
 		runs_put(l, span_of(l->view->text.text, paragraph));
 		json_close(&l->req->data, '}');
 	}
 	if (l->changes.n) { /* the field is empty, or an omission follows its last paragraph */
-		json_open(&l->req->data, NULL, '{');
+		json_open(&l->req->data, nullptr, '{');
 		runs_put(l, (struct span){.at = span_end(part)});
 		json_close(&l->req->data, '}');
 	}
@@ -366,7 +366,7 @@ static void put_template(struct json_out *out, const char *key, struct str text)
 	json_put_str(out, "inline", text);
 	json_open(out, "paragraphs", '[');
 	while (take_paragraph(&text, &paragraph))
-		json_put_str(out, NULL, str_trim(paragraph));
+		json_put_str(out, nullptr, str_trim(paragraph));
 	json_close(out, ']');
 	json_close(out, '}');
 }
@@ -391,7 +391,7 @@ void runs_begin_part(struct layout *l, int i)
 
 bool runs_put_part(struct layout *l, int i, const struct answer *typed)
 {
-	static const char *const bodies[] = {"body", "text", NULL};
+	static const char *const bodies[] = {"body", "text", nullptr};
 	struct json_out *out = &l->req->data;
 	const struct job_view *view = l->view;
 	int n_part;
@@ -409,7 +409,7 @@ bool runs_put_part(struct layout *l, int i, const struct answer *typed)
 		(job_view_is_subject(name) || is_short) && !str_has(value, "\n") && !has_markup;
 
 	runs_begin_part(l, i);
-	json_open(out, NULL, '{');
+	json_open(out, nullptr, '{');
 	json_put_str(out, "field", name);
 	request_put(l->req, "label", job_view_label(l->req, view, name));
 	json_put_bool(out, "is_line", is_line);
@@ -433,7 +433,7 @@ bool runs_put_fixed_part(struct layout *l, struct str name)
 	const struct frame frame = output_frame(l->req->a, l->view->profile, &l->view->job, name);
 	const bool is_line = job_view_is_subject(name) && !str_has(frame.after, "\n");
 
-	json_open(out, NULL, '{');
+	json_open(out, nullptr, '{');
 	request_put(l->req, "label", job_view_label(l->req, l->view, name));
 	json_put_bool(out, "is_fixed", true);
 	json_put_bool(out, "is_line", is_line);

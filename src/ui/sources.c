@@ -235,10 +235,10 @@ int sources_show_span(struct sources *s, int source, struct span span, bool has_
 const char *sources_page_fault(struct ui_request *req, const struct source *source, int64_t page)
 {
 	if (!source_has_pages(source))
-		return tr(req, "This source has no pages.", NULL);
+		return tr(req, "This source has no pages.", nullptr);
 	if (source_pages(source, page, page).at >= 0)
-		return NULL;
-	return tr(req, "This source has no page {page}.", "page", arena_int(req->a, page).p, NULL);
+		return nullptr;
+	return tr(req, "This source has no page {page}.", "page", arena_int(req->a, page).p, nullptr);
 }
 
 /* ---- claims ---- */
@@ -399,7 +399,7 @@ int sources_find_figure(struct sources *s, const struct draft_figure *figure)
 static struct str quotation_of(const struct sources *s, const struct citation *citation)
 {
 	const struct str text = span_text(s->draft, citation->sentence);
-	const char *closers = NULL;
+	const char *closers = nullptr;
 	struct str best = {0};
 	int32_t c;
 
@@ -408,7 +408,7 @@ static struct str quotation_of(const struct sources *s, const struct citation *c
 			closers = quotation_closers(text, at);
 			from = end;
 		} else if (text_is_among(c, closers)) {
-			closers = NULL;
+			closers = nullptr;
 			if (citation->sentence.at + (int64_t)from < citation->bracket.at ||
 			    (!best.p && citation->is_leading))
 				best = str_sub(text, from, at - from);
@@ -435,7 +435,7 @@ int sources_find_citation(struct sources *s, const struct citation *citation)
 	struct panel *panel = &s->panel[citation->source];
 	const struct source *source = panel->marks.source;
 	const int64_t first = citation->first_page, last = MAX(first, citation->last_page);
-	const char *fault = NULL;
+	const char *fault = nullptr;
 
 	if (s->n_step > STEPS_MAX || s->n_passage >= PASSAGES_MAX)
 		return 0;
@@ -458,7 +458,7 @@ int sources_find_citation(struct sources *s, const struct citation *citation)
 	if (!str_trim(cited.text).n)
 		return sources_show_note(s, citation->source,
 					 tr(s->req, "Page {page} is empty.", "page",
-					    arena_int(s->req->a, first).p, NULL));
+					    arena_int(s->req->a, first).p, nullptr));
 
 	struct passage found = find_cited(s, &cited, citation);
 
@@ -466,7 +466,7 @@ int sources_find_citation(struct sources *s, const struct citation *citation)
 	if (found.span.n == 0)
 		found = (struct passage){.span.n = pages.n, .match = MATCH_EXACT};
 	found.span.at += panel->source_at + pages.at;
-	found.note = last > first ? sources_page_fault(s->req, source, last) : NULL;
+	found.note = last > first ? sources_page_fault(s->req, source, last) : nullptr;
 	return add_to_whole(s, panel, found);
 }
 
@@ -575,9 +575,9 @@ static int64_t put_run(struct sources *s, struct panel *panel, int64_t from)
 	const bool is_in_source = panel->marks.source && at >= panel->source_at && shown.n > 0;
 	const bool is_unseen = is_in_source && s->spec->excerpts && !is_in_excerpt(panel, at, &end);
 
-	json_open(out, NULL, '{');
+	json_open(out, nullptr, '{');
 	json_put_str(out, "gap_link",
-		     at == from ? str_c(NULL)
+		     at == from ? str_c(nullptr)
 				: arena_printf(s->req->a, "/source?job=%s&no=%d&at=%lld", s->job_no,
 					       (int)(panel - s->panel) + 1,
 					       (long long)MAX(from - panel->source_at, 0)));
@@ -587,7 +587,7 @@ static int64_t put_run(struct sources *s, struct panel *panel, int64_t from)
 	for (const struct passage *p = panel->passages; p; p = p->next) {
 		if (p->span.at != at)
 			continue;
-		json_open(out, NULL, '{');
+		json_open(out, nullptr, '{');
 		json_put_int(out, "no", p->no);
 		json_put_str(out, "quote", p->quote);
 		request_put(s->req, "match", match_names[p->match]);
@@ -601,7 +601,7 @@ static int64_t put_run(struct sources *s, struct panel *panel, int64_t from)
 		} else if (span_end(p->span) > at) {
 			end = MIN(end, span_end(p->span));
 			if (p->match != MATCH_ABSENT)
-				json_put_int(out, NULL, p->no);
+				json_put_int(out, nullptr, p->no);
 		}
 	}
 	json_close(out, ']');
@@ -622,7 +622,7 @@ static void put_notes(struct sources *s, const struct panel *panel)
 	for (const struct passage *p = panel->passages; p; p = p->next) {
 		if (!p->note)
 			continue;
-		json_open(&s->req->data, NULL, '{');
+		json_open(&s->req->data, nullptr, '{');
 		json_put_int(&s->req->data, "no", p->no);
 		request_put(s->req, "fault", p->note);
 		json_close(&s->req->data, '}');
@@ -641,7 +641,7 @@ int sources_put(struct sources *s)
 
 		if (!panel->passages)
 			continue;
-		json_open(out, NULL, '{');
+		json_open(out, nullptr, '{');
 		json_put_int(out, "no", panel - s->panel + 1);
 		json_put_str(out, "name", panel->name);
 		json_put_str(out, "id", panel->id);

@@ -47,13 +47,13 @@ static struct str write_call(struct ui_request *req, const struct submit_options
 	struct buf text = BUF(PAGE_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "login", str_c(setup->settings->ui_operator_conninfo));
 	json_put_str(&o, "actor", str_c(req->reviewer));
 	json_open(&o, "flags", '[');
 	for (int i = 0; i < setup->n_flag; i++)
 		json_put_strs(
-			&o, NULL,
+			&o, nullptr,
 			(struct str[]){str_c(setup->flag[i].key), str_c(setup->flag[i].value)}, 2);
 	json_close(&o, ']');
 	json_open(&o, "options", '{');
@@ -69,7 +69,7 @@ static struct str write_call(struct ui_request *req, const struct submit_options
 			      *(const bool *)((const char *)options + switches[i].offset));
 	json_open(&o, "again_id", '[');
 	for (int i = 0; i < options->n_again_id; i++)
-		json_put_str(&o, NULL, str_c(options->again_id[i]));
+		json_put_str(&o, nullptr, str_c(options->again_id[i]));
 	json_close(&o, ']');
 	json_close(&o, '}');
 	json_close(&o, '}');
@@ -88,7 +88,7 @@ static enum status run_child(struct ui_request *req, struct str call, int input,
 				    program,
 				    UI_SUBMIT_WORD,
 				    req->ui->setup.settings->path,
-				    NULL};
+				    nullptr};
 	const struct child_options child = {.argv = argv, .input_3 = call, .name = "submit"};
 	const enum status status =
 		++n_running > RUNNING_MAX
@@ -123,7 +123,7 @@ bool submit_in_process(struct ui_request *req, const struct submit_options *opti
 	const enum status status = run_child(req, write_call(req, options), input, &output, err);
 	struct str rows = arena_take(req->a, &output), line;
 	const struct json *answer =
-		status == ST_OK && str_part(&rows, "\n", &line) ? request_parse(req, line) : NULL;
+		status == ST_OK && str_part(&rows, "\n", &line) ? request_parse(req, line) : nullptr;
 
 	*result = (struct submit_result){.status = (int)member_int(answer, "status"),
 					 .counts = json_get(answer, "counts"),
@@ -218,7 +218,7 @@ int ui_serve_submit(const char *settings_path)
 	struct buf text = BUF(SIZE_MAX / 2);
 	struct json_out o = {.buf = &text};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_int(&o, "status", status);
 	json_put_strs(&o, "notes", call.note, call.n_note);
 	if (ctx->failure.status) {
@@ -229,7 +229,7 @@ int ui_serve_submit(const char *settings_path)
 	} else {
 		json_put_int(&o, "rows_bytes", (int64_t)call.result.rows.n);
 		json_open(&o, "counts", '{');
-		json_put_members(&o, call.result.counts, (const char *const[]){NULL});
+		json_put_members(&o, call.result.counts, (const char *const[]){nullptr});
 	}
 	json_close(&o, '}');
 	json_close(&o, '}');

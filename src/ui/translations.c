@@ -28,7 +28,7 @@ void choose_language(struct ui_request *req)
 		str_part(&item, ";", &tag);
 		tag = str_trim(tag);
 		item = str_trim(item);
-		const double weight = str_starts(item, "q=") ? strtod(item.p + 2, NULL) : 1;
+		const double weight = str_starts(item, "q=") ? strtod(item.p + 2, nullptr) : 1;
 		if (!(weight > 0))
 			continue;
 		reads_all |= str_is(tag, "*");
@@ -49,7 +49,7 @@ void choose_language(struct ui_request *req)
 static const struct json *find_entry(const struct ui_request *req, const char *table,
 				     const char *name)
 {
-	const struct json *files = req->ui->translations, *entry = NULL;
+	const struct json *files = req->ui->translations, *entry = nullptr;
 
 	for (size_t i = 0; i < json_size(files) && !entry; i++)
 		entry = json_get(json_get(json_item(files, i), table), name);
@@ -72,10 +72,10 @@ const char *translate_name(const struct ui_request *req, const char *table, cons
 
 const char *translate_code(const struct ui_request *req, const char *table, const char *code)
 {
-	const struct json *entry = code ? find_entry(req, table, code) : NULL;
-	const struct str text = entry ? json_str(json_item(entry, req->language)) : str_c(NULL);
+	const struct json *entry = code ? find_entry(req, table, code) : nullptr;
+	const struct str text = entry ? json_str(json_item(entry, req->language)) : str_c(nullptr);
 
-	return text.n ? text.p : NULL;
+	return text.n ? text.p : nullptr;
 }
 
 const char *translate_error(struct ui_request *req, const char *code, const char *message)
@@ -83,7 +83,7 @@ const char *translate_error(struct ui_request *req, const char *code, const char
 	const char *sentence = translate_code(req, "errors", code);
 
 	if (sentence || !*message)
-		return sentence ? tr(req, sentence, "message", message, NULL) : message;
+		return sentence ? tr(req, sentence, "message", message, nullptr) : message;
 	return arena_printf(req->a, "%c%s.", toupper((unsigned char)*message), message + 1).p;
 }
 

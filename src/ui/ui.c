@@ -20,7 +20,7 @@
 #include "uploads.h"
 
 #define X(name) &name##_page,
-const struct page *const ui_pages[] = {PAGES(X) NULL};
+const struct page *const ui_pages[] = {PAGES(X) nullptr};
 #undef X
 
 static const struct {
@@ -37,7 +37,7 @@ static const struct http_pair headers[] = {
 	{"Cross-Origin-Resource-Policy", "same-origin"},
 	{"Referrer-Policy", "same-origin"},
 	{"X-Content-Type-Options", "nosniff"},
-	{.name = NULL},
+	{.name = nullptr},
 };
 
 static const char not_logged_in[] =
@@ -45,7 +45,7 @@ static const char not_logged_in[] =
 
 static void not_found(struct ui_request *req)
 {
-	request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such page.", NULL));
+	request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such page.", nullptr));
 }
 
 static bool matches(const char *pattern, struct str path)
@@ -68,7 +68,7 @@ static const struct route *find_route(struct str method, struct str path, const 
 				return route;
 		}
 	}
-	*out = NULL;
+	*out = nullptr;
 	return &unknown;
 }
 
@@ -160,7 +160,7 @@ static enum status check_login(const struct json *rights, bool is_for_operators,
 static enum status open_pool(struct ui *ui, struct pool *pool, struct err *err)
 {
 	const bool is_for_operators = pool == ui->operator_pool;
-	struct json *rights = NULL, *key = NULL;
+	struct json *rights = nullptr, *key = nullptr;
 	struct pg *pg = pool_acquire(pool, err);
 
 	if (!pg)
@@ -168,13 +168,13 @@ static enum status open_pool(struct ui *ui, struct pool *pool, struct err *err)
 	enum status status = migrate_check(pg, &program_schema, err);
 
 	if (status == ST_OK)
-		status = query_json(pg, SQL(ui_privileges), NULL, 0, &rights, err);
+		status = query_json(pg, SQL(ui_privileges), nullptr, 0, &rights, err);
 	if (status == ST_OK)
 		status = check_login(rights, is_for_operators, err);
 	if (status == ST_OK)
 		status = startup_check_simulation(pg, ui->setup.settings->simulator_url, err);
 	if (status == ST_OK)
-		status = query_json(pg, SQL(ui_csrf_key), NULL, 0, &key, err);
+		status = query_json(pg, SQL(ui_csrf_key), nullptr, 0, &key, err);
 	if (status == ST_OK)
 		ui->key[is_for_operators] = arena_str(ui->a, json_str(key));
 	json_free(rights);

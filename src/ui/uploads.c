@@ -40,7 +40,7 @@ static void clear(struct slot *slot)
 {
 	close_file(slot);
 	arena_free(slot->a);
-	*slot = (struct slot){.a = NULL};
+	*slot = (struct slot){.a = nullptr};
 }
 
 static struct upload copy_of(struct arena *a, const struct upload *upload)
@@ -64,8 +64,8 @@ struct uploads *uploads_new(void)
 {
 	struct uploads *uploads = mem_new(struct uploads);
 
-	pthread_mutex_init(&uploads->lock, NULL);
-	pthread_cond_init(&uploads->returned, NULL);
+	pthread_mutex_init(&uploads->lock, nullptr);
+	pthread_cond_init(&uploads->returned, nullptr);
 	return uploads;
 }
 
@@ -89,7 +89,7 @@ void uploads_expire(struct uploads *uploads)
 /* Returns the user's oldest slot if they have their share, or else a free or the oldest slot. */
 static struct slot *slot_for(struct uploads *uploads, const char *user)
 {
-	struct slot *oldest = NULL, *own_oldest = NULL;
+	struct slot *oldest = nullptr, *own_oldest = nullptr;
 	int n_own = 0;
 
 	for (struct slot *slot = uploads->slot; slot < uploads->slot + SLOTS; slot++) {
@@ -138,7 +138,7 @@ static struct slot *find(struct ui_request *req)
 		if (slot[i].a && str_is(id, slot[i].upload.id) &&
 		    strcmp(slot[i].user, req->reviewer) == 0)
 			return &slot[i];
-	return NULL;
+	return nullptr;
 }
 
 bool uploads_borrow(struct ui_request *req, struct upload *out)
@@ -154,7 +154,7 @@ bool uploads_borrow(struct ui_request *req, struct upload *out)
 		*out = copy_of(req->a, &slot->upload);
 	}
 	pthread_mutex_unlock(&uploads->lock);
-	return slot != NULL;
+	return slot != nullptr;
 }
 
 void uploads_return(struct ui_request *req, const struct upload *changed)

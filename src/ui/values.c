@@ -48,7 +48,7 @@ static struct str label_in_profile(const struct value_tree *tree, const struct j
 				   struct str key)
 {
 	struct arena *scratch = arena_new();
-	struct str found = str_c(NULL);
+	struct str found = str_c(nullptr);
 
 	for (int i = 0; i < tree->profile->n_label && !found.p; i++) {
 		const struct name_label *label = &tree->profile->label[i];
@@ -85,7 +85,7 @@ struct str values_label(const struct value_tree *tree, const struct json_node *n
 	const struct value_schema *described = &tree->described[node - tree->root];
 
 	if (!node->parent)
-		return str_c(tr(tree->req, "Output", NULL));
+		return str_c(tr(tree->req, "Output", nullptr));
 	if (!node->key.p)
 		return arena_printf(tree->req->a, "#%d", node->index + 1);
 	if (!described->has_declared_key)
@@ -108,8 +108,8 @@ struct str values_place(const struct value_tree *tree, const struct json_node *n
 const char *values_placeholder(struct ui_request *req, const struct json_node *node)
 {
 	if (node->kind == JSON_NULL)
-		return tr(req, "No value", NULL);
-	return node->n_child || node->text.n ? NULL : tr(req, "Empty", NULL);
+		return tr(req, "No value", nullptr);
+	return node->n_child || node->text.n ? nullptr : tr(req, "Empty", nullptr);
 }
 
 /* ---- other versions ---- */
@@ -117,7 +117,7 @@ const char *values_placeholder(struct ui_request *req, const struct json_node *n
 static const struct json_node *equal_item(const struct json_node *list,
 					  const struct json_node *wanted)
 {
-	const struct json_node *found = NULL;
+	const struct json_node *found = nullptr;
 
 	JSON_FOR_CHILDREN(item, list)
 		if (str_eq(item->json, wanted->json) && (!found || item->index == wanted->index))
@@ -136,7 +136,7 @@ const struct json_node *values_counterpart(const struct json_node *node,
 	const struct json_node *parent = values_counterpart(node->parent, root);
 
 	if (!parent || parent->kind != node->parent->kind)
-		return NULL;
+		return nullptr;
 	if (node->key.p)
 		return json_node_get(parent, node->key);
 
@@ -145,7 +145,7 @@ const struct json_node *values_counterpart(const struct json_node *node,
 	if (item)
 		return item;
 	item = json_node_step(parent, (struct json_step){.index = node->index});
-	return item && !equal_item(node->parent, item) ? item : NULL;
+	return item && !equal_item(node->parent, item) ? item : nullptr;
 }
 
 /* ---- notes ---- */
@@ -157,7 +157,7 @@ void values_put_notes(struct ui_request *req, struct notes notes, const struct j
 	for (const struct note *note = notes.note; note < notes.note + notes.n; note++) {
 		if (note->node < first || note->node >= first + n_node)
 			continue;
-		json_open(&req->data, NULL, '{');
+		json_open(&req->data, nullptr, '{');
 		json_put_int(&req->data, "no", note->no);
 		request_put(req, "tone", note->tone);
 		json_put_str(&req->data, "message", note->message);

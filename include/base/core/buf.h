@@ -24,7 +24,7 @@ struct buf {
 
 #define BUF(max_bytes)                                                                             \
 	{                                                                                          \
-		NULL, 0, 0, (max_bytes), false                                                     \
+		nullptr, 0, 0, (max_bytes), false                                                     \
 	}
 
 void buf_init(struct buf *, size_t max_bytes);

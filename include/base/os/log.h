@@ -35,7 +35,7 @@ struct log_field {
 #define L_INT(k, n)                                                                                \
 	(struct log_field)                                                                         \
 	{                                                                                          \
-		(k), LOG_INTEGER, {NULL, 0}, (n)                                                   \
+		(k), LOG_INTEGER, {nullptr, 0}, (n)                                                   \
 	}
 /* A struct str that is left out if it is absent. */
 #define L_OPTIONAL(k, s) ((struct log_field){(k), LOG_OPTIONAL, (s), 0})
@@ -43,7 +43,7 @@ struct log_field {
 #define L_USD(k, n)                                                                                \
 	(struct log_field)                                                                         \
 	{                                                                                          \
-		(k), LOG_MICRO_USD, {NULL, 0}, (n)                                                 \
+		(k), LOG_MICRO_USD, {nullptr, 0}, (n)                                                 \
 	}
 
 /* Lines below @level are not written. The default is LOG_INFO. */

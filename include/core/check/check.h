@@ -222,7 +222,7 @@ enum status check_read_list(struct arena *a, const struct json *array, const str
 /* Returns the name of the @i-th variable that the check refers to, or absent past the end. */
 static inline struct str check_variable(const struct check *check, int i)
 {
-	return check->type->variable ? check->type->variable(check->args, i) : str_c(NULL);
+	return check->type->variable ? check->type->variable(check->args, i) : str_c(nullptr);
 }
 
 /* Whether the check is meant for the job and its language. A default check also gives way to a

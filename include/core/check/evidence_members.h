@@ -19,7 +19,7 @@ struct evidence_members {
 /* Returns NULL unless the check declares evidence members. */
 static inline const struct evidence_members *evidence_members_of(const struct check *check)
 {
-	return check->type->evidence_members ? check->type->evidence_members(check->args) : NULL;
+	return check->type->evidence_members ? check->type->evidence_members(check->args) : nullptr;
 }
 
 /* One object of a typed draft. A member is NULL if it is not declared or the object lacks it. */

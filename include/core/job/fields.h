@@ -34,7 +34,7 @@ struct answer {
 /* Returns the root of a typed text, whose nodes are parallel to its fields; else NULL. */
 static inline const struct json_node *fields_root(const struct field *field, int n_field)
 {
-	return n_field ? field->node : NULL;
+	return n_field ? field->node : nullptr;
 }
 
 /* Where a span of a flat text is, in the terms that users see. */

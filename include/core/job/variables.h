@@ -69,7 +69,7 @@ static inline bool variable_is_implied(const struct job_variable *variable)
 /* Returns the formula of a computed value, or else the absent string. */
 static inline struct str variable_formula(const struct job_variable *variable)
 {
-	return variable->declaration ? variable->declaration->value.formula : str_c(NULL);
+	return variable->declaration ? variable->declaration->value.formula : str_c(nullptr);
 }
 
 /* Whether the value called @name is meant by @wanted. Case is ignored, and "items.price" means

@@ -61,7 +61,7 @@ void buf_printf(struct buf *b, const char *format, ...)
 	va_list args;
 
 	va_start(args, format);
-	int n = vsnprintf(b->p ? b->p + b->n : NULL, b->p ? b->cap - b->n : 0, format, args);
+	int n = vsnprintf(b->p ? b->p + b->n : nullptr, b->p ? b->cap - b->n : 0, format, args);
 	va_end(args);
 	if (n < 0)
 		BUG("buf_printf: bad format '%s'", format);

@@ -26,8 +26,8 @@ static EVP_MD *sha1_kind, *sha256_kind;
 
 static void fetch_kinds(void)
 {
-	sha1_kind = EVP_MD_fetch(NULL, "SHA1", NULL);
-	sha256_kind = EVP_MD_fetch(NULL, "SHA256", NULL);
+	sha1_kind = EVP_MD_fetch(nullptr, "SHA1", nullptr);
+	sha256_kind = EVP_MD_fetch(nullptr, "SHA256", nullptr);
 	if (!sha1_kind || !sha256_kind)
 		BUG("OpenSSL does not provide SHA-1 or SHA-256");
 }
@@ -37,7 +37,7 @@ static struct digest *_Atomic spare;
 
 static struct digest *hash_begin(EVP_MD *const *kind)
 {
-	struct digest *d = atomic_exchange(&spare, NULL);
+	struct digest *d = atomic_exchange(&spare, nullptr);
 
 	pthread_once(&once, fetch_kinds);
 	if (!d) {
@@ -45,7 +45,7 @@ static struct digest *hash_begin(EVP_MD *const *kind)
 		d->ctx = mem_must(EVP_MD_CTX_new());
 	}
 	d->n_pending = 0;
-	if (!EVP_DigestInit_ex2(d->ctx, *kind, NULL))
+	if (!EVP_DigestInit_ex2(d->ctx, *kind, nullptr))
 		BUG("EVP_DigestInit_ex2() failed");
 	return d;
 }
@@ -62,7 +62,7 @@ static void flush(struct digest *d, const void *p, size_t n)
 static void hash_end(struct digest *d, struct str last, uint8_t *out)
 {
 	flush(d, last.p, last.n);
-	if (!EVP_DigestFinal_ex(d->ctx, out, NULL))
+	if (!EVP_DigestFinal_ex(d->ctx, out, nullptr))
 		BUG("EVP_DigestFinal_ex() failed");
 	d = atomic_exchange(&spare, d);
 	if (d)
@@ -122,7 +122,7 @@ void digest_null(struct digest *d)
 
 void digest_end(struct digest *d, uint8_t out[SHA_BYTES])
 {
-	hash_end(d, str_c(NULL), out);
+	hash_end(d, str_c(nullptr), out);
 }
 
 void sha256(struct str s, uint8_t out[SHA_BYTES])
@@ -157,7 +157,7 @@ void uuid_text(const uint8_t uuid[UUID_BYTES], char out[UUID_TEXT + 1])
 
 void digest_disable_cleanup(void)
 {
-	OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
+	OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
 }
 
 void digest_library(struct buf *out)

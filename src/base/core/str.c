@@ -52,7 +52,7 @@ bool str_part(struct str *rest, const char *separator, struct str *part)
 	const int64_t end = str_find(*rest, str_c(separator), 0);
 
 	*part = end < 0 ? *rest : str_sub(*rest, 0, (size_t)end);
-	*rest = end < 0 ? str_c(NULL) : str_sub(*rest, (size_t)end + strlen(separator), rest->n);
+	*rest = end < 0 ? str_c(nullptr) : str_sub(*rest, (size_t)end + strlen(separator), rest->n);
 	return part->p;
 }
 
@@ -148,7 +148,7 @@ void *str_row_of(struct str s, const void *array, size_t n, size_t row_bytes)
 	for (const char *row = array; n > 0; n--, row += row_bytes)
 		if (str_eq(s, *(const struct str *)(const void *)row))
 			return (void *)row;
-	return NULL;
+	return nullptr;
 }
 
 int str_cmp(struct str a, struct str b)

@@ -293,7 +293,7 @@ static void compile_harmless(void)
 static bool is_formula(struct str cell)
 {
 	enum { NUMBER_BYTES_MAX = 400 }; /* more than any double needs */
-	static const char *const signs[] = {"=", "+", "-", "@", "＝", "＋", "－", "＠", NULL};
+	static const char *const signs[] = {"=", "+", "-", "@", "＝", "＋", "－", "＠", nullptr};
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	const char *const *sign = signs;
 
@@ -312,7 +312,7 @@ void csv_put_cell(struct buf *out, struct str cell, bool is_first)
 	bool is_quoted = false;
 
 	for (size_t i = 0; i < cell.n; i++)
-		is_quoted |= strchr("\",;\t\r\n", cell.p[i]) != NULL;
+		is_quoted |= strchr("\",;\t\r\n", cell.p[i]) != nullptr;
 	buf_puts(out, is_first ? "" : ",");
 	buf_puts(out, is_quoted ? "\"" : "");
 	buf_puts(out, is_formula(cell) ? "'" : "");

@@ -143,9 +143,9 @@ static bool find_block(const struct encoder *e, uint64_t hash, struct slot *out)
 
 static void put_range(struct encoder *e, size_t offset, size_t length)
 {
-	json_open(&e->ranges, NULL, '[');
-	json_put_int(&e->ranges, NULL, (int64_t)offset);
-	json_put_int(&e->ranges, NULL, (int64_t)length);
+	json_open(&e->ranges, nullptr, '[');
+	json_put_int(&e->ranges, nullptr, (int64_t)offset);
+	json_put_int(&e->ranges, nullptr, (int64_t)length);
 	json_close(&e->ranges, ']');
 	e->n_done += length;
 }
@@ -219,7 +219,7 @@ struct delta delta_encode(struct arena *a, const struct delta_source *source, in
 			    .ranges = {.buf = &ranges}};
 
 	index_sources(&e, scratch, n_sources);
-	json_open(&e.ranges, NULL, '[');
+	json_open(&e.ranges, nullptr, '[');
 	for (size_t at = 0; at + BLOCK_BYTES <= target.n; at = next_window(&e, at)) {
 		struct slot slot;
 

@@ -428,7 +428,7 @@ static void visit_table_part(struct walk *w, cmark_node *node, bool is_start)
 			    (struct markdown_piece){.tag = cmark_node_previous(row) ? "td" : "th",
 						    .align = align == 'c'   ? "center"
 							     : align == 'r' ? "right"
-									    : NULL});
+									    : nullptr});
 		w->column += !is_start;
 	} else {
 		const int no = cmark_node_get_start_line(node);

@@ -38,7 +38,7 @@ static const char *find_two(char brace, const char *p, const char *end)
 	for (; p < end && (p = memchr(p, brace, (size_t)(end - p))); p++)
 		if (p + 1 < end && p[1] == brace)
 			return p;
-	return NULL;
+	return nullptr;
 }
 
 static char kind_of(char first)
@@ -141,7 +141,7 @@ static struct str take_part(struct str *rest, char separator)
 
 	while (n < all.n && all.p[n] != separator)
 		n++;
-	*rest = n < all.n ? str_sub(all, n + 1, all.n) : str_c(NULL);
+	*rest = n < all.n ? str_sub(all, n + 1, all.n) : str_c(nullptr);
 	return str_sub(all, 0, n);
 }
 
@@ -158,7 +158,7 @@ static const char *terminated(struct str name, char copy[NAME_BYTES_MAX])
 
 static const struct template_data *member_named(const struct template_data *object, struct str name)
 {
-	const struct template_data *member = object && !object->is_list ? object->child : NULL;
+	const struct template_data *member = object && !object->is_list ? object->child : nullptr;
 
 	while (member && !str_eq(member->name, name))
 		member = member->next;
@@ -169,7 +169,7 @@ static const struct template_data *member_named(const struct template_data *obje
 static const struct template_data *look_up(const struct scope *scope, struct str path)
 {
 	static const struct template_data null, yes = {.is_true = true};
-	const struct template_data *value = NULL;
+	const struct template_data *value = nullptr;
 
 	if (str_is(path, "."))
 		return scope->item;

@@ -88,7 +88,7 @@ static void fill_from_json(struct template_data *value, const struct json *json)
 		value->is_list = true;
 		value->is_true = false;
 		for (size_t i = 0; i < json_size(json); i++)
-			fill_from_json(append(value, str_c(NULL)), json_item(json, i));
+			fill_from_json(append(value, str_c(nullptr)), json_item(json, i));
 		break;
 	case JSON_OBJECT:
 		for (size_t i = 0; json_member(json, i, &key, &member); i++)

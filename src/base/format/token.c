@@ -59,13 +59,13 @@ static void decode_base64url(struct str text, struct buf *out)
 static int64_t jwt_expiry(struct str token)
 {
 	struct buf text = BUF(token.n);
-	struct json *claims = NULL;
+	struct json *claims = nullptr;
 	struct str header;
 	int64_t expires_ms = 0;
 
 	(void)str_part(&token, ".", &header);
 	decode_base64url(token, &text);
-	if (json_read(buf_view(&text), &claims, NULL) == JSON_OK)
+	if (json_read(buf_view(&text), &claims, nullptr) == JSON_OK)
 		(void)read_unix_time(json_get(claims, "exp"), &expires_ms);
 	json_free(claims);
 	buf_release(&text);
@@ -76,7 +76,7 @@ enum status token_read(struct str output, const char *command, int64_t now_ms, s
 		       struct err *err)
 {
 	*out = (struct token){.text = str_trim(output)};
-	if (str_starts(out->text, "{") && (json_read(out->text, &out->doc, NULL) != JSON_OK ||
+	if (str_starts(out->text, "{") && (json_read(out->text, &out->doc, nullptr) != JSON_OK ||
 					   !json_get_str(out->doc, "token", &out->text) ||
 					   !read_expiry(out->doc, now_ms, &out->expires_ms)))
 		return err_set(err, ST_INVALID,

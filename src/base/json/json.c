@@ -13,7 +13,7 @@
 enum { MAX_WALK = 32 };
 
 const char *const json_kind_names[] = {"null",	 "boolean", "integer", "number",
-				       "string", "array",   "object",  NULL};
+				       "string", "array",   "object",  nullptr};
 
 /* json-c uses NULL for a JSON null, but for us NULL means "absent". So our null is the address of
  * this object. Every other struct json is a struct json_object of json-c. */
@@ -26,7 +26,7 @@ static const struct json *wrap(const struct json_object *o)
 
 static struct json_object *unwrap(const struct json *j)
 {
-	return (const char *)j == &null_value ? NULL : (struct json_object *)j;
+	return (const char *)j == &null_value ? nullptr : (struct json_object *)j;
 }
 
 static struct json_object *unwrap_as(const struct json *j, enum json_kind kind)
@@ -51,12 +51,12 @@ static enum json_error read_upto(struct str text, int max_values, bool any_numbe
 
 enum json_error json_read(struct str text, struct json **out, struct err *err)
 {
-	return read_upto(text, INT32_MAX, false, out, NULL, err);
+	return read_upto(text, INT32_MAX, false, out, nullptr, err);
 }
 
 enum json_error json_read_stored(struct str text, struct json **out, struct err *err)
 {
-	return read_upto(text, INT32_MAX, true, out, NULL, err);
+	return read_upto(text, INT32_MAX, true, out, nullptr, err);
 }
 
 struct json *json_or_null(struct str text)
@@ -64,12 +64,12 @@ struct json *json_or_null(struct str text)
 	struct json *doc;
 	struct err unused;
 
-	return text.p && json_read(text, &doc, &unused) == JSON_OK ? doc : NULL;
+	return text.p && json_read(text, &doc, &unused) == JSON_OK ? doc : nullptr;
 }
 
 enum json_error json_read_untrusted(struct str text, struct json **out, struct err *err)
 {
-	return read_upto(text, JSON_VALUES_MAX, false, out, NULL, err);
+	return read_upto(text, JSON_VALUES_MAX, false, out, nullptr, err);
 }
 
 enum json_error json_read_first(struct str text, struct json **out, size_t *n, struct err *err)
@@ -79,7 +79,7 @@ enum json_error json_read_first(struct str text, struct json **out, size_t *n, s
 
 enum json_error json_read_exact(struct str text, struct json **out, struct err *err)
 {
-	return read_upto(text, JSON_VALUES_MAX, true, out, NULL, err);
+	return read_upto(text, JSON_VALUES_MAX, true, out, nullptr, err);
 }
 
 enum json_error json_read_first_exact(struct str text, struct json **out, size_t *n,
@@ -210,7 +210,7 @@ const struct json *json_get(const struct json *object, const char *key)
 
 	if (json_kind(object) != JSON_OBJECT ||
 	    !json_object_object_get_ex(unwrap(object), key, &value))
-		return NULL;
+		return nullptr;
 	return wrap(value);
 }
 

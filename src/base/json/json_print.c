@@ -46,7 +46,7 @@ static bool put_array(struct json_out *o, const char *key, const struct json *j,
 
 	json_open(o, key, '[');
 	for (size_t i = 0; i < json_size(j) && ok; i++)
-		ok = put_value(o, NULL, json_item(j, i), style);
+		ok = put_value(o, nullptr, json_item(j, i), style);
 	json_close(o, ']');
 	return ok;
 }
@@ -96,7 +96,7 @@ enum status json_canonical(const struct json *j, struct buf *out)
 	static const struct style canonical = {.sort_keys = true, .numbers = INTEGERS_ONLY};
 	struct json_out o = {.buf = out};
 
-	return put_value(&o, NULL, j, &canonical) ? ST_OK : ST_INVALID;
+	return put_value(&o, nullptr, j, &canonical) ? ST_OK : ST_INVALID;
 }
 
 void json_print(const struct json *j, struct buf *out)
@@ -104,7 +104,7 @@ void json_print(const struct json *j, struct buf *out)
 	static const struct style plain = {.sort_keys = false, .numbers = AS_READ};
 	struct json_out o = {.buf = out};
 
-	(void)put_value(&o, NULL, j, &plain);
+	(void)put_value(&o, nullptr, j, &plain);
 }
 
 void json_normal(const struct json *j, struct buf *out)
@@ -112,7 +112,7 @@ void json_normal(const struct json *j, struct buf *out)
 	static const struct style normal = {.sort_keys = true, .numbers = NORMAL};
 	struct json_out o = {.buf = out};
 
-	(void)put_value(&o, NULL, j, &normal);
+	(void)put_value(&o, nullptr, j, &normal);
 }
 
 void json_put_members(struct json_out *o, const struct json *object, const char *const *left_out)

@@ -183,7 +183,7 @@ static bool scan_number(struct scan *s)
 	if (is_int && (str_is(number, "-0") || str_to_int(number, INT64_MIN, INT64_MAX, &unused)))
 		return true;
 	const bool ok = s->any_number || (!is_int && number.n <= MAX_NUMBER_BYTES &&
-					  isfinite(strtod(memcpy(copy, number.p, number.n), NULL)));
+					  isfinite(strtod(memcpy(copy, number.p, number.n), nullptr)));
 	if (!ok || !decimal_read(number, &decimal))
 		return reject(s, from, "number out of range");
 	s->n_byte += number.n;
@@ -329,10 +329,10 @@ static bool find_duplicate(struct scan *s)
 				s->at += peek(s) == '\\' ? 2 : 1;
 		} else if (s->text.p[s->at++] == ':' && !second.text[0]) {
 			const struct str quoted = str_sub(s->text, from, s->at - 1 - from);
-			if (json_scan(quoted, 1, false, &key, NULL, NULL) != JSON_OK)
+			if (json_scan(quoted, 1, false, &key, nullptr, nullptr) != JSON_OK)
 				BUG("invalid key in a valid text");
 			const char *name = json_object_get_string(key);
-			if (json_object_object_get_ex(seen, name, NULL))
+			if (json_object_object_get_ex(seen, name, nullptr))
 				err_set(&second, ST_INVALID,
 					"at byte %zu a second key of one object has the name '%s'",
 					from, name);
@@ -382,7 +382,7 @@ static struct json_tokener *_Atomic spare;
 
 static struct json_tokener *take_tokener(void)
 {
-	struct json_tokener *tokener = atomic_exchange(&spare, NULL);
+	struct json_tokener *tokener = atomic_exchange(&spare, nullptr);
 
 	/* For json-c, the items of the innermost array or object are one more level. */
 	return tokener ? tokener : mem_must(json_tokener_new_ex(JSON_MAX_DEPTH + 1));
@@ -402,7 +402,7 @@ enum json_error json_scan(struct str text, int max_values, bool any_number,
 			  struct json_object **out, size_t *n, struct err *err)
 {
 	/* json-c copies the thread's locale on each call, which is free only for the C locale. */
-	locale_t before = uselocale(mem_must(newlocale(LC_ALL_MASK, "C", NULL)));
+	locale_t before = uselocale(mem_must(newlocale(LC_ALL_MASK, "C", nullptr)));
 	struct scan s = {.text = text,
 			 .max_values = max_values,
 			 .any_number = any_number,

@@ -118,7 +118,7 @@ void json_put_strs(struct json_out *o, const char *key, const struct str *value,
 {
 	json_open(o, key, '[');
 	for (int i = 0; i < n; i++)
-		json_put_str(o, NULL, value[i]);
+		json_put_str(o, nullptr, value[i]);
 	json_close(o, ']');
 }
 
@@ -154,6 +154,6 @@ struct str json_quote(struct arena *a, struct str text)
 {
 	struct buf json = BUF(sizeof("\\u0000") * text.n + sizeof("null"));
 
-	json_put_str(&(struct json_out){.buf = &json}, NULL, text);
+	json_put_str(&(struct json_out){.buf = &json}, nullptr, text);
 	return arena_take(a, &json);
 }

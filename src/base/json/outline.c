@@ -34,11 +34,11 @@ static struct json *read_container(struct str text)
 	struct err unused;
 
 	if (json_read_untrusted(text, &value, &unused) != JSON_OK)
-		return NULL;
+		return nullptr;
 	if (json_size(value) > 0)
 		return value;
 	json_free(value);
-	return NULL;
+	return nullptr;
 }
 
 /* Returns @value as JSON if that is short and needs no escapes, and otherwise the absent string. */
@@ -53,18 +53,18 @@ static struct str inline_form(struct arena *a, const struct json *value)
 	if (!text.full && !strchr(text.p, '\\'))
 		return arena_take(a, &text);
 	buf_release(&text);
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 static void add_string(struct outline *o, int indent, struct str label, struct str text)
 {
-	struct json *inner = o->is_in_string ? NULL : read_container(text);
+	struct json *inner = o->is_in_string ? nullptr : read_container(text);
 
 	if (!inner) {
 		add_line(o, indent, label, arena_str(o->a, text));
 		return;
 	}
-	add_line(o, indent, arena_printf(o->a, "%s (JSON)", label.p), str_c(NULL));
+	add_line(o, indent, arena_printf(o->a, "%s (JSON)", label.p), str_c(nullptr));
 	o->is_in_string = true;
 	add_children(o, indent + INDENT, inner);
 	o->is_in_string = false;
@@ -88,13 +88,13 @@ static void add_value(struct outline *o, int indent, struct str label, const str
 
 	if (brief.p) {
 		label = arena_printf(o->a, "%s %.*s", label.p, STR_ARG(brief));
-		add_line(o, indent, label, str_c(NULL));
+		add_line(o, indent, label, str_c(nullptr));
 	} else if (json_kind(value) == JSON_STRING) {
 		add_string(o, indent, label, json_str(value));
 	} else if (json_kind(value) == JSON_OBJECT && str_is(label, "-")) {
 		add_listed_object(o, indent, value);
 	} else {
-		add_line(o, indent, label, str_c(NULL));
+		add_line(o, indent, label, str_c(nullptr));
 		add_children(o, indent + INDENT, value);
 	}
 }
@@ -118,14 +118,14 @@ static void add_children(struct outline *o, int indent, const struct json *paren
 
 const struct outline_line *json_outline(struct arena *a, struct str text)
 {
-	struct outline_line *first = NULL;
+	struct outline_line *first = nullptr;
 	struct outline o = {.a = a, .end = &first};
 	struct json *root = read_container(text);
 
 	if (root)
 		add_children(&o, 0, root);
 	else
-		add_line(&o, 0, str_c(NULL), text);
+		add_line(&o, 0, str_c(nullptr), text);
 	json_free(root);
 	return first;
 }

@@ -98,11 +98,11 @@ static bool leads_to(struct json_step step, const struct json_node *child)
 const struct json_node *json_node_step(const struct json_node *node, struct json_step step)
 {
 	if (!step.key.p && step.index == JSON_PATH_EACH)
-		return NULL;
+		return nullptr;
 	JSON_FOR_CHILDREN(child, node)
 		if (leads_to(step, child))
 			return child;
-	return NULL;
+	return nullptr;
 }
 
 bool json_path_selects(struct json_path path, const struct json_node *node)

@@ -50,7 +50,7 @@ static struct str list(struct arena *a, const struct json_node *top, int64_t *st
 
 struct str json_readable(struct arena *a, const struct json_node *top)
 {
-	return list(a, top, NULL);
+	return list(a, top, nullptr);
 }
 
 static int64_t offset_in_list(const struct json_node *root, const int64_t *start, int64_t at)
@@ -81,7 +81,7 @@ static const char *name_of(const struct json_node *node)
 struct str json_readable_quote(struct arena *a, const struct json_node *root, int64_t at,
 			       struct str words)
 {
-	const struct json_node *node = root && at >= 0 ? json_node_at(root, at) : NULL;
+	const struct json_node *node = root && at >= 0 ? json_node_at(root, at) : nullptr;
 
 	if (node && (!node->text.n || !words.n))
 		return str_c(name_of(node));
@@ -104,7 +104,7 @@ static void compare_members(struct buf *changes, const struct json_node *before,
 						      new->index});
 	JSON_FOR_CHILDREN(old, before)
 		if (!json_node_get(after, old->key))
-			compare(changes, (struct json_change){old, NULL, after, after->n_child});
+			compare(changes, (struct json_change){old, nullptr, after, after->n_child});
 }
 
 /* Whether one of the items from @item to @end is @wanted. */
@@ -124,7 +124,7 @@ static void compare_items(struct buf *changes, const struct json_node *before,
 	const struct json_node *new = after + 1, *new_end = after + after->size;
 
 	while (old < old_end || new < new_end) {
-		struct json_change change = {old < old_end ? old : NULL, new < new_end ? new : NULL,
+		struct json_change change = {old < old_end ? old : nullptr, new < new_end ? new : nullptr,
 					     after, new < new_end ? new->index : after->n_child};
 
 		if (change.before && change.after && !str_eq(old->json, new->json)) {
@@ -132,9 +132,9 @@ static void compare_items(struct buf *changes, const struct json_node *before,
 				before->n_child - old->index - (after->n_child - new->index);
 
 			if (n_surplus < 0 && has_item(new, new_end, old))
-				change.before = NULL;
+				change.before = nullptr;
 			else if (n_surplus > 0 && has_item(old, old_end, new))
-				change.after = NULL;
+				change.after = nullptr;
 		}
 		compare(changes, change);
 		old += change.before ? old->size : 0;

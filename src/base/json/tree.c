@@ -12,12 +12,12 @@ struct builder {
 
 static const struct json *child_of(const struct json *value, size_t i, struct str *key)
 {
-	const struct json *child = NULL;
+	const struct json *child = nullptr;
 
-	*key = str_c(NULL);
+	*key = str_c(nullptr);
 	if (json_kind(value) == JSON_ARRAY)
 		return json_item(value, i);
-	return json_member(value, i, key, &child) ? child : NULL;
+	return json_member(value, i, key, &child) ? child : nullptr;
 }
 
 static bool count_nodes(const struct json *value, int depth, int depth_max, int *n, struct err *err)
@@ -65,7 +65,7 @@ static struct str part_of(const struct json_node *node)
 
 static void put_string(struct buf *out, struct str text)
 {
-	json_put_str(&(struct json_out){.buf = out}, NULL, text);
+	json_put_str(&(struct json_out){.buf = out}, nullptr, text);
 }
 
 /* The caller has set the path, key, parent and index of b->next. */
@@ -162,7 +162,7 @@ const struct json_node *json_node_get(const struct json_node *object, struct str
 	JSON_FOR_CHILDREN(member, object)
 		if (member->key.p && str_eq(member->key, key))
 			return member;
-	return NULL;
+	return nullptr;
 }
 
 const struct json_node *json_node_at(const struct json_node *root, int64_t at)
@@ -196,7 +196,7 @@ static void put_edited(struct json_out *o, const struct json_node *node,
 	JSON_FOR_CHILDREN(child, node)
 		put_edited(o, child, edit + (child - node));
 	if (edit->added.p)
-		json_put_raw(o, NULL, edit->added);
+		json_put_raw(o, nullptr, edit->added);
 	json_close(o, json.p[json.n - 1]);
 }
 

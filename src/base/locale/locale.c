@@ -24,15 +24,15 @@ enum { NAME_BYTES_MAX = 256 };
 
 /* Widely used languages that are not among ICU's two-letter codes. */
 static const char *const more_codes[] = {"bho", "ceb", "ckb", "gsw", "haw", "hmn",
-					 "ilo", "kok", "mai", "tl",  "yue", NULL};
+					 "ilo", "kok", "mai", "tl",  "yue", nullptr};
 /* In customer data, "kr" usually means Korea, not Kanuri. Such ambiguous codes are rejected. */
-static const char *const countries[] = {"br", "ch", "in", "kr", "na", "se", "sg", "tw", NULL};
+static const char *const countries[] = {"br", "ch", "in", "kr", "na", "se", "sg", "tw", nullptr};
 static const char *const scripts[] = {"arab", "cyrl", "deva", "guru", "hans",
-				      "hant", "jpan", "kore", "latn", NULL};
-static const char *const continents[] = {"001", "150", "419", NULL};
+				      "hant", "jpan", "kore", "latn", nullptr};
+static const char *const continents[] = {"001", "150", "419", nullptr};
 /* A name is recognized in English, in the language itself, and in these languages. */
 static const char *const naming_languages[] = {"de", "es", "fr", "it", "ja", "ko",
-					       "nl", "pt", "ru", "zh", NULL};
+					       "nl", "pt", "ru", "zh", nullptr};
 
 /* A folded code or name, and the tag that it stands for. */
 struct alias {
@@ -125,7 +125,7 @@ static const struct language *language_of(struct str code)
 		if (str_eq(code, languages[i].code) ||
 		    (code.n && str_eq(code, languages[i].three_letters)))
 			return &languages[i];
-	return NULL;
+	return nullptr;
 }
 
 static struct str before(struct str text, const char *separator)
@@ -145,7 +145,7 @@ static struct str region_of(struct arena *a, struct str part)
 						     : arena_printf(a, "%c%c", toupper(part.p[0]),
 								    toupper(part.p[1]));
 
-	return str_among(region, uloc_getISOCountries()) >= 0 ? region : str_c(NULL);
+	return str_among(region, uloc_getISOCountries()) >= 0 ? region : str_c(nullptr);
 }
 
 static bool is_region(struct str part)
@@ -161,7 +161,7 @@ static bool read_tag(struct arena *a, struct str text, struct locale *out)
 	struct str rest = before(before(text, "."), "@"), part, region = {0};
 	const char *separator = str_has(rest, "_") ? "_" : "-";
 	const struct language *language =
-		str_part(&rest, separator, &part) ? language_of(part) : NULL;
+		str_part(&rest, separator, &part) ? language_of(part) : nullptr;
 
 	if (!language)
 		return false;
@@ -368,7 +368,7 @@ struct str locale_language_name(struct arena *a, struct str code, const char *in
 bool locale_has_data(struct str tag)
 {
 	UErrorCode status = U_ZERO_ERROR;
-	UResourceBundle *bundle = ures_open(NULL, tag.p ? tag.p : "en", &status);
+	UResourceBundle *bundle = ures_open(nullptr, tag.p ? tag.p : "en", &status);
 
 	ures_close(bundle);
 	return U_SUCCESS(status) && status != U_USING_DEFAULT_WARNING;

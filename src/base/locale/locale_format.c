@@ -190,8 +190,8 @@ static bool is_name_in(const char *id, const UChar *code, const struct utf16 *gi
 	UErrorCode status = U_ZERO_ERROR;
 	int32_t n[3] = {0};
 	const UChar *const names[] = {
-		ucurr_getName(code, id, UCURR_SYMBOL_NAME, NULL, &n[0], &status),
-		ucurr_getName(code, id, UCURR_NARROW_SYMBOL_NAME, NULL, &n[1], &status),
+		ucurr_getName(code, id, UCURR_SYMBOL_NAME, nullptr, &n[0], &status),
+		ucurr_getName(code, id, UCURR_NARROW_SYMBOL_NAME, nullptr, &n[1], &status),
 		ucurr_getPluralName(code, id, &(UBool){0}, "other", &n[2], &status),
 	};
 
@@ -270,7 +270,7 @@ static struct str format_time(struct arena *a, const struct formatter *f, int64_
 				      east_s / HOUR_S, east_s % HOUR_S / MINUTE_S,
 				      east_s % MINUTE_S),
 			 &status);
-	text.n = udat_formatCalendar(f->date, f->calendar, text.unit, UTF16_MAX, NULL, &status);
+	text.n = udat_formatCalendar(f->date, f->calendar, text.unit, UTF16_MAX, nullptr, &status);
 	icu_must(status);
 	return plain_text(a, &text, ' ');
 }
@@ -282,7 +282,7 @@ static struct str format_day(struct arena *a, struct str tag, struct str skeleto
 	struct recent_date *recent = &f->recent[(uint64_t)(wall_s / DAY_S) % RECENT_DATES];
 
 	if (!recent->text || recent->wall_s != wall_s) {
-		const struct str text = format_time(a, f, wall_s, 0, str_c(NULL));
+		const struct str text = format_time(a, f, wall_s, 0, str_c(nullptr));
 
 		free(recent->text);
 		*recent = (struct recent_date){wall_s, mem_must(strndup(text.p, text.n))};
@@ -303,7 +303,7 @@ struct str locale_weekday(struct arena *a, struct str tag, struct str date)
 	int64_t wall_s;
 
 	if (!timestamp_read_day(date, &wall_s))
-		return str_c(NULL);
+		return str_c(nullptr);
 	/* Any day of the same weekday will do, so that a few recent ones serve all dates. */
 	return format_day(a, tag, STR_OF("EEEE"), wall_s % (WEEK_DAYS * DAY_S));
 }

@@ -74,7 +74,7 @@ struct str locale_plain(struct arena *a, struct str text, uint32_t **origin)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	uint8_t *plain = arena_alloc(a, text.n + 1);
-	uint32_t *offset = origin ? arena_array(a, uint32_t, text.n + 1) : NULL;
+	uint32_t *offset = origin ? arena_array(a, uint32_t, text.n + 1) : nullptr;
 	size_t n = 0;
 
 	pthread_once(&once, fill_plain_table);
@@ -146,7 +146,7 @@ static struct word *word_of_form(struct arena *a, struct word_node *node, enum w
 
 static struct word_node *insert(struct arena *a, struct word_node **link, struct str plain)
 {
-	struct word_node *node = NULL;
+	struct word_node *node = nullptr;
 
 	for (size_t i = 0; i < plain.n; i++) {
 		if (is_ignored(plain.p[i]))
@@ -165,7 +165,7 @@ static struct word_node *insert(struct arena *a, struct word_node **link, struct
 void vocabulary_add(struct arena *a, struct vocabulary *v, enum word_kind kind, struct str spelling,
 		    struct word word)
 {
-	struct word_node *node = insert(a, &v->root[kind], locale_plain(a, spelling, NULL));
+	struct word_node *node = insert(a, &v->root[kind], locale_plain(a, spelling, nullptr));
 
 	if (!node)
 		return;
@@ -229,7 +229,7 @@ static const char *available(const char *id)
 	for (int i = uloc_countAvailable(); i-- > 0;)
 		if (strcmp(uloc_getAvailable(i), id) == 0)
 			return uloc_getAvailable(i);
-	return NULL;
+	return nullptr;
 }
 
 /* Returns the closest locale that ICU has data for: "zh_Hant_TW" for "zh-TW", "de" for "de-US". */
@@ -239,7 +239,7 @@ static const char *closest_id(struct str tag)
 	UErrorCode error = U_ZERO_ERROR;
 
 	snprintf(terminated, sizeof(terminated), "%.*s", STR_ARG(tag));
-	uloc_forLanguageTag(terminated, id, ID_BYTES - 1, NULL, &error);
+	uloc_forLanguageTag(terminated, id, ID_BYTES - 1, nullptr, &error);
 	const char *found = id[0] ? available(id) : "en";
 
 	uloc_addLikelySubtags(id, full, ID_BYTES - 1, &error);

@@ -50,7 +50,7 @@ int sample_split(struct str sample, struct str *before, struct str *after)
 		end--;
 	*before = text_trim(str_sub(sample, 0, at));
 	*after = text_trim(str_sub(sample, end, sample.n));
-	return (int)strtol(sample.p + at, NULL, 10);
+	return (int)strtol(sample.p + at, nullptr, 10);
 }
 
 /* Follows a path such as "units/duration" in a bundle, which is replaced, or closed on failure. */
@@ -59,7 +59,7 @@ static UResourceBundle *bundle_descend(UResourceBundle *bundle, struct str path,
 	UErrorCode error = U_ZERO_ERROR;
 
 	for (struct str key; bundle && str_part(&path, "/", &key);) {
-		UResourceBundle *child = ures_getByKey(bundle, arena_str(a, key).p, NULL, &error);
+		UResourceBundle *child = ures_getByKey(bundle, arena_str(a, key).p, nullptr, &error);
 
 		ures_close(bundle);
 		bundle = child;
@@ -227,7 +227,7 @@ static void add_currencies(struct loader *l)
 	int n = 0;
 
 	for (const char *code;
-	     n < CURRENCIES_MAX && (code = uenum_next(codes, NULL, IGNORE_ERROR));)
+	     n < CURRENCIES_MAX && (code = uenum_next(codes, nullptr, IGNORE_ERROR));)
 		all[n++] = (struct currency){
 			arena_str(l->scratch, str_c(code)).p,
 			.noun = noun_of(currency_name(l, code, "en", "one"), false)};
@@ -247,10 +247,10 @@ static void load_conventions(struct loader *l)
 	const struct str language = arena_str(l->scratch, (struct str){l->id, strcspn(l->id, "_")});
 	UResourceBundle *cases = bundle_descend(ures_open("ICUDATA-unit", language.p, IGNORE_ERROR),
 						STR_OF("units/duration/day/case"), l->scratch);
-	UNumberFormat *f = unum_open(UNUM_DECIMAL, NULL, 0, l->id, NULL, IGNORE_ERROR);
+	UNumberFormat *f = unum_open(UNUM_DECIMAL, nullptr, 0, l->id, nullptr, IGNORE_ERROR);
 	char likely[ULOC_FULLNAME_CAPACITY] = "";
 
-	v->inflects = cases != NULL;
+	v->inflects = cases != nullptr;
 	unum_getSymbol(f, UNUM_DECIMAL_SEPARATOR_SYMBOL, l->text, UTF16_MAX, IGNORE_ERROR);
 	v->decimal_mark = l->text[0] == ',' ? ',' : '.';
 	uloc_addLikelySubtags(l->id, likely, sizeof(likely) - 1, IGNORE_ERROR);

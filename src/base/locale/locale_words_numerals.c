@@ -16,7 +16,7 @@ enum { NUMERAL_MAX = 100, YEAR_FIRST = 1900, YEAR_LAST = 2099 };
 static struct str spell(struct loader *l, const UNumberFormat *f, double number)
 {
 	return loader_result(l,
-			     unum_formatDouble(f, number, l->text, UTF16_MAX, NULL, IGNORE_ERROR));
+			     unum_formatDouble(f, number, l->text, UTF16_MAX, nullptr, IGNORE_ERROR));
 }
 
 /* Returns what @text has between @head and @tail, or "" unless it begins and ends with them. */
@@ -29,7 +29,7 @@ static struct str between(struct str head, struct str text, struct str tail)
 
 static void add_part(struct loader *l, enum word_kind kind, struct str spelling, int value)
 {
-	const struct str plain = locale_plain(l->scratch, spelling, NULL);
+	const struct str plain = locale_plain(l->scratch, spelling, nullptr);
 
 	for (char *hyphen = (char *)plain.p; (hyphen = strchr(hyphen, '-'));)
 		*hyphen = ' ';
@@ -88,7 +88,7 @@ static void add_rule_set(struct loader *l, UNumberFormat *f, const UChar *name)
 
 void loader_add_numerals(struct loader *l)
 {
-	UNumberFormat *f = unum_open(UNUM_SPELLOUT, NULL, 0, l->id, NULL, IGNORE_ERROR);
+	UNumberFormat *f = unum_open(UNUM_SPELLOUT, nullptr, 0, l->id, nullptr, IGNORE_ERROR);
 	UChar rule_sets[16 * UTF16_MAX] = {0}, *rest;
 
 	if (!f)
@@ -104,7 +104,7 @@ void loader_add_numerals(struct loader *l)
 	unum_getTextAttribute(f, UNUM_PUBLIC_RULESETS, rule_sets, ARRAY_LEN(rule_sets) - 1,
 			      IGNORE_ERROR);
 	for (UChar *set = u_strtok_r(rule_sets, u";", &rest); set;
-	     set = u_strtok_r(NULL, u";", &rest))
+	     set = u_strtok_r(nullptr, u";", &rest))
 		add_rule_set(l, f, set);
 	unum_close(f);
 }

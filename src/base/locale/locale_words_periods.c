@@ -17,7 +17,7 @@ void loader_add_relative_dates(struct loader *l)
 						      UDAT_REL_UNIT_MONTH, UDAT_REL_UNIT_YEAR};
 	static const int offsets[] = {-2, -1, 1, 2};
 	URelativeDateTimeFormatter *f = ureldatefmt_open(
-		l->id, NULL, UDAT_STYLE_LONG, UDISPCTX_CAPITALIZATION_NONE, IGNORE_ERROR);
+		l->id, nullptr, UDAT_STYLE_LONG, UDISPCTX_CAPITALIZATION_NONE, IGNORE_ERROR);
 
 	for (size_t i = 0; f && i < ARRAY_LEN(units); i++) {
 		for (const int *n = offsets; n < offsets + ARRAY_LEN(offsets); n++) {

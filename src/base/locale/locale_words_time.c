@@ -20,13 +20,13 @@ static UDateFormat *open_dates(struct loader *l, const char *id, const char *cal
 {
 	const char *with = arena_printf(l->scratch, "%s@calendar=%s;numbers=latn", id, calendar).p;
 
-	return udat_open(style, style, with, u"UTC", -1, NULL, 0, IGNORE_ERROR);
+	return udat_open(style, style, with, u"UTC", -1, nullptr, 0, IGNORE_ERROR);
 }
 
 static struct str format_date(struct loader *l, UDateFormat *f, const UChar *pattern, UDate when)
 {
 	udat_applyPattern(f, false, pattern, -1);
-	return loader_result(l, udat_format(f, when, l->text, UTF16_MAX, NULL, IGNORE_ERROR));
+	return loader_result(l, udat_format(f, when, l->text, UTF16_MAX, nullptr, IGNORE_ERROR));
 }
 
 static void add_months(struct loader *l, const UDateFormat *f)
@@ -173,18 +173,18 @@ void loader_add_patterns(struct loader *l)
 
 void loader_add_eras(struct loader *l)
 {
-	static const char *const calendars[] = {"buddhist", "japanese", "roc", NULL};
+	static const char *const calendars[] = {"buddhist", "japanese", "roc", nullptr};
 	UEnumeration *used = ucal_getKeywordValuesForLocale("calendar", l->id, true, IGNORE_ERROR);
 	const char *calendar;
 
-	for (int i = 0; (calendar = uenum_next(used, NULL, IGNORE_ERROR)); i++) {
+	for (int i = 0; (calendar = uenum_next(used, nullptr, IGNORE_ERROR)); i++) {
 		UDateFormat *f = str_among(str_c(calendar), calendars) < 0
-					 ? NULL
+					 ? nullptr
 					 : open_dates(l, l->id, calendar, UDAT_SHORT);
 		if (!f)
 			continue;
 		const struct str year = format_date(l, f, u"y", SAMPLE_MS);
-		const int offset = SAMPLE_YEAR - (int)strtol(year.p, NULL, 10);
+		const int offset = SAMPLE_YEAR - (int)strtol(year.p, nullptr, 10);
 
 		loader_add(l, WORD_ERA, format_date(l, f, u"G", SAMPLE_MS),
 			   (struct word){.value = offset});

@@ -9,7 +9,7 @@
 
 enum { DIGITS_MAX = 200 };
 
-static const struct rational undefined = {NULL};
+static const struct rational undefined = {nullptr};
 
 static struct rational store(struct arena *a, const mpq_t q)
 {
@@ -71,7 +71,7 @@ struct rational rational_apply(struct arena *a, struct rational left, int op, st
 	struct rational result = undefined;
 	mpq_t x, y;
 
-	mpq_inits(x, y, NULL);
+	mpq_inits(x, y, nullptr);
 	if (load(x, left) && load(y, right) && (op != '/' || mpq_sgn(y) != 0)) {
 		if (op == '+')
 			mpq_add(x, x, y);
@@ -83,7 +83,7 @@ struct rational rational_apply(struct arena *a, struct rational left, int op, st
 			mpq_div(x, x, y);
 		result = store(a, x);
 	}
-	mpq_clears(x, y, NULL);
+	mpq_clears(x, y, nullptr);
 	return result;
 }
 
@@ -104,7 +104,7 @@ static int compare_distance(struct rational r, struct str decimal, int exponent,
 	mpq_t distance, rounded, unit;
 	int order = 1;
 
-	mpq_inits(distance, rounded, unit, NULL);
+	mpq_inits(distance, rounded, unit, nullptr);
 	if (abs(exponent) <= DIGITS_MAX && load(distance, r) && load_decimal(rounded, decimal)) {
 		mpq_sub(distance, distance, rounded);
 		mpq_abs(distance, distance);
@@ -114,7 +114,7 @@ static int compare_distance(struct rational r, struct str decimal, int exponent,
 		mpq_div_2exp(unit, unit, is_half);
 		order = mpq_cmp(distance, unit);
 	}
-	mpq_clears(distance, rounded, unit, NULL);
+	mpq_clears(distance, rounded, unit, nullptr);
 	return order;
 }
 
@@ -136,7 +136,7 @@ struct str rational_to_decimal(struct arena *a, struct rational r, int n_places)
 	int n = -1;
 
 	mpq_init(q);
-	mpz_inits(unit, whole, fraction, NULL);
+	mpz_inits(unit, whole, fraction, nullptr);
 	if (load(q, r)) {
 		/* (2 |numerator| unit + denominator) / (2 denominator), rounded down */
 		mpz_ui_pow_ui(unit, 10, (unsigned)n_places);
@@ -153,10 +153,10 @@ struct str rational_to_decimal(struct arena *a, struct rational r, int n_places)
 		n = gmp_snprintf(text, sizeof(text), "%s%Zd.%0*Zd", sign, whole, n_places,
 				 fraction);
 	}
-	mpz_clears(unit, whole, fraction, NULL);
+	mpz_clears(unit, whole, fraction, nullptr);
 	mpq_clear(q);
 	if (n < 0 || (size_t)n >= sizeof(text))
-		return str_c(NULL);
+		return str_c(nullptr);
 	while (text[n - 1] == '0')
 		n--;
 	return arena_str(a, (struct str){text, (size_t)n - (text[n - 1] == '.')});

@@ -60,7 +60,7 @@ struct child {
 static void stream_close(struct stream *s)
 {
 	watch_close(s->watch);
-	s->watch = NULL;
+	s->watch = nullptr;
 	if (s->fd >= 0)
 		close(s->fd);
 	s->fd = -1;
@@ -85,7 +85,7 @@ static void kill_group(struct child *c)
 	if (!c->pid)
 		return;
 	kill(-c->pid, SIGKILL);
-	waitpid(c->pid, NULL, 0);
+	waitpid(c->pid, nullptr, 0);
 	c->pid = 0;
 }
 
@@ -94,9 +94,9 @@ static void finish(struct child *c)
 {
 	kill_group(c);
 	if (c->status == ST_OK)
-		c->fn(c->owner, ST_OK, (struct str){c->out_bytes, c->out.n}, NULL);
+		c->fn(c->owner, ST_OK, (struct str){c->out_bytes, c->out.n}, nullptr);
 	else
-		c->fn(c->owner, c->status, (struct str){NULL, 0}, &c->why);
+		c->fn(c->owner, c->status, (struct str){nullptr, 0}, &c->why);
 	child_free(c);
 }
 
@@ -419,7 +419,7 @@ enum status child_filter(const struct child_options *options, int input, struct 
 			 struct err *err)
 {
 	struct child *c = mem_new(struct child);
-	const int to_out = stream_open(&c->out, c, NULL, 0);
+	const int to_out = stream_open(&c->out, c, nullptr, 0);
 	const int to_error = stream_open(&c->error, c, c->error_bytes, sizeof c->error_bytes);
 	const int in = input < 0 ? input_open(STR_OF("")) : fcntl(input, F_DUPFD_CLOEXEC, 0);
 	const int error_no = in < 0 || to_out < 0 || to_error < 0

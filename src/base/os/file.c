@@ -104,7 +104,7 @@ enum status file_read_trusted(struct arena *a, const char *path, const char *fix
 		if (fd < 0 || !is_link)
 			return read_opened(a, fd, path, out, err);
 		if (readlinkat(fd, "", target, sizeof(target) - 1) > 0) {
-			const char *slash = *target == '/' ? NULL : strrchr(next, '/');
+			const char *slash = *target == '/' ? nullptr : strrchr(next, '/');
 
 			next = arena_printf(a, "%.*s%s", slash ? (int)(slash + 1 - next) : 0, next,
 					    target)
@@ -161,7 +161,7 @@ enum status file_list(struct arena *a, const char *directory, const char *suffix
 		      const char *const **name, int *n, struct err *err)
 {
 	struct dirent **entry;
-	int n_entry = scandir(directory, &entry, NULL, alphasort);
+	int n_entry = scandir(directory, &entry, nullptr, alphasort);
 
 	if (n_entry < 0)
 		return err_set(err, ST_INVALID, "%s: cannot be listed (%s); fix its path",

@@ -16,7 +16,7 @@
 enum { LINE_BYTES = 4096, VALUE_BYTES = 512 };
 enum { REPEAT_MS = 5 * 60 * 1000 };
 
-static const char *const level_names[] = {"debug", "info", "warn", "error", NULL};
+static const char *const level_names[] = {"debug", "info", "warn", "error", nullptr};
 
 static atomic_int lowest = LOG_INFO;
 
@@ -76,7 +76,7 @@ void log_write(enum log_level level, const char *event, const struct log_field *
 
 	if ((int)level < atomic_load(&lowest))
 		return;
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	buf_puts(&b, "\"at\":\"");
 	timestamp_write(&b, clock_unix_ms());
 	buf_putc(&b, '"');

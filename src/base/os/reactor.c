@@ -115,7 +115,7 @@ static void close_own(uv_handle_t *handle, void *arg)
 	if (handle->type == UV_SIGNAL)
 		uv_close(handle, on_closed);
 	else if (handle->data == r || handle == (uv_handle_t *)&r->again)
-		uv_close(handle, NULL);
+		uv_close(handle, nullptr);
 	else if (!uv_is_closing(handle))
 		BUG("reactor_free: a %s is still open", uv_handle_type_name(handle->type));
 }
@@ -147,7 +147,7 @@ void reactor_turn_end(struct reactor *r, void *owner)
 {
 	for (int i = 0; i < r->n_turn; i++) {
 		if (r->turn[i].owner == owner)
-			r->turn[i].fn = NULL;
+			r->turn[i].fn = nullptr;
 	}
 }
 

@@ -28,7 +28,7 @@ void terminal_printf(struct terminal *term, const char *format, ...)
 	va_start(args, format);
 	const int n = vasprintf(&line, format, args);
 	va_end(args);
-	buf_put(&term->text, mem_must(n < 0 ? NULL : line), (size_t)n);
+	buf_put(&term->text, mem_must(n < 0 ? nullptr : line), (size_t)n);
 	free(line);
 }
 
@@ -159,7 +159,7 @@ void terminal_wrap(struct terminal *term, int indent, int n_columns, const char 
 
 		terminal_line(term, line);
 		terminal_printf(term, "\n%*s", indent, "");
-		text += line.n + (space != NULL);
+		text += line.n + (space != nullptr);
 	}
 	terminal_say(term, "{}\n", str_c(text));
 }
@@ -232,7 +232,7 @@ static struct slot read_slot(const struct json *object, const char *at)
 
 		const char sign = *at++;
 		const struct str text = {at, strcspn(at, SLOT_SIGNS)};
-		const int number = (int)strtol(at, NULL, 10);
+		const int number = (int)strtol(at, nullptr, 10);
 
 		if (strchr("@$,%~+", sign))
 			slot.format = sign;

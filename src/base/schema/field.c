@@ -35,7 +35,7 @@ static bool read_item(struct field_reader *r, const struct field_row *row, const
 /* Splits "a, b" or "[a, b]" into a list. */
 static const struct node *split_at_commas(struct arena *a, const struct node *word)
 {
-	struct node *list = node_new(a, NODE_LIST, str_c(NULL));
+	struct node *list = node_new(a, NODE_LIST, str_c(nullptr));
 	struct str rest = word->text, part;
 
 	*list = *word;
@@ -47,7 +47,7 @@ static const struct node *split_at_commas(struct arena *a, const struct node *wo
 
 		item->source = word->source;
 		item->line = word->line;
-		node_append(list, str_c(NULL), item);
+		node_append(list, str_c(nullptr), item);
 	}
 	return list;
 }
@@ -71,7 +71,7 @@ static bool read_list(struct field_reader *r, const struct field_row *row, const
 		return field_reject_value(r, row, list, true);
 	if ((row->is_unique || row->is_named) && !r->is_message && !r->is_stored &&
 	    list->n_child > NAMES_MAX)
-		return field_reject(r, list, NULL,
+		return field_reject(r, list, nullptr,
 				    "has %d items, but no list of names may have over %d",
 				    list->n_child, NAMES_MAX);
 
@@ -84,7 +84,7 @@ static bool read_list(struct field_reader *r, const struct field_row *row, const
 
 		if (read_item(r, row, node, item) && row->is_unique &&
 		    str_row_of(*name, items, (size_t)node->index, row->item_bytes))
-			field_reject(r, node, NULL, "\"%.*s\" is listed twice; remove one",
+			field_reject(r, node, nullptr, "\"%.*s\" is listed twice; remove one",
 				     STR_ARG(*name));
 		if (r->is_message && r->errors->n > n_before)
 			break;
@@ -165,9 +165,9 @@ bool field_read(struct field_reader *r, const struct field_row *rows, const stru
 	const int n_before = r->errors->n;
 
 	if (map->kind != NODE_MAP)
-		return field_reject(r, map, NULL, "expected a map with keys such as `%s:`",
+		return field_reject(r, map, nullptr, "expected a map with keys such as `%s:`",
 				    rows->key);
-	field_reject_unknown(r, rows, NULL, map);
+	field_reject_unknown(r, rows, nullptr, map);
 	field_read_known(r, rows, map, base);
 	return r->errors->n == n_before;
 }
@@ -182,23 +182,23 @@ static struct node *write_value(struct arena *a, const struct field_row *row, co
 		return row->type->write(a, row, base + row->offset);
 
 	const size_t n_item = (size_t)(*(const int *)(base + row->count_offset));
-	struct node *list = node_new(a, NODE_LIST, str_c(NULL));
+	struct node *list = node_new(a, NODE_LIST, str_c(nullptr));
 	memcpy(&items, base + row->offset, sizeof(items));
 	for (size_t i = 0; i < n_item; i++) {
 		struct node *item = row->type->write(a, row, items + i * row->item_bytes);
 
 		if (!item)
 			BUG("item %zu of %s has no value", i, row->key);
-		node_append(list, str_c(NULL), item);
+		node_append(list, str_c(nullptr), item);
 	}
-	return n_item > 0 ? list : NULL;
+	return n_item > 0 ? list : nullptr;
 }
 
 bool field_write(struct arena *a, const struct field_row *rows, const void *base, struct node *map)
 {
 	for (const struct field_row *row = rows; row && row->key; row++) {
 		const char *key = field_key(row, true);
-		struct node *value = key ? write_value(a, row, base) : NULL;
+		struct node *value = key ? write_value(a, row, base) : nullptr;
 
 		if (value)
 			node_append(map, str_c(key), value);

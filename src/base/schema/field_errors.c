@@ -45,7 +45,7 @@ bool field_reject(struct field_reader *r, const struct node *node, const char *b
 	va_start(args, format);
 	err_setv(&what, format, args);
 	va_end(args);
-	diagnostics_add(r->errors, location.n ? location.p : NULL, "%s", what.text);
+	diagnostics_add(r->errors, location.n ? location.p : nullptr, "%s", what.text);
 	buf_release(&location);
 	buf_release(&path);
 	return false;
@@ -106,13 +106,13 @@ bool field_reject_value(struct field_reader *r, const struct field_row *row,
 
 	field_describe_as(row, is_list, &wanted);
 	if (r->is_message)
-		return field_reject(r, node, NULL, "%s; expected %s",
+		return field_reject(r, node, nullptr, "%s; expected %s",
 				    problem_in_message(r, row, node), arena_take(r->a, &wanted).p);
 	/* YAML parses the item `- Note: be brief` as a map. */
 	if (row->type->kinds & NODE_STRING && node->kind == NODE_MAP && node->n_child == 1 &&
 	    node->line && node->parent && node->parent->kind == NODE_LIST)
 		buf_puts(&wanted, "; put a string that contains \": \" in quotes");
-	return field_reject(r, node, NULL, "%s is not valid; expected %s",
+	return field_reject(r, node, nullptr, "%s is not valid; expected %s",
 			    value_label(r->a, row, node).p, arena_take(r->a, &wanted).p);
 }
 
@@ -153,13 +153,13 @@ static void offer_keys(const struct field_row *rows, bool is_stored, struct sugg
 /* Returns the only section in @rows that has @key, or NULL. This detects misindented keys. */
 static const struct field_row *section_with(const struct field_row *rows, struct str key)
 {
-	const struct field_row *found = NULL;
+	const struct field_row *found = nullptr;
 
 	for (const struct field_row *row = rows; row && row->key; row++) {
 		if (row->item_bytes || !has_key(row->rows, false, key))
 			continue;
 		if (found)
-			return NULL;
+			return nullptr;
 		found = row;
 	}
 	return found;
@@ -183,9 +183,9 @@ static void reject_unknown_in_message(struct field_reader *r, const struct field
 	put_keys(more, &keys);
 	classify(r, FIELD_UNKNOWN_KEY);
 	if (suggestion.p)
-		field_reject(r, member, NULL, "unknown; did you mean %s", suggestion.p);
+		field_reject(r, member, nullptr, "unknown; did you mean %s", suggestion.p);
 	else
-		field_reject(r, member, NULL, "unknown; use only %s", keys.p);
+		field_reject(r, member, nullptr, "unknown; use only %s", keys.p);
 	buf_release(&keys);
 }
 
@@ -193,19 +193,19 @@ static void reject_unknown_in_file(struct field_reader *r, const struct field_ro
 				   const struct node *map, const struct node *member,
 				   struct str suggestion)
 {
-	const struct field_row *section = member->line ? section_with(rows, member->key) : NULL;
+	const struct field_row *section = member->line ? section_with(rows, member->key) : nullptr;
 	struct buf path = BUF(PHRASE_BYTES_MAX);
 
 	if (member->source && !member->line) /* a flag, which spells out the full key path */
 		node_put_path(map, &path);
 	if (section)
-		field_reject(r, member, NULL, "unknown key here; indent it under `%s:`",
+		field_reject(r, member, nullptr, "unknown key here; indent it under `%s:`",
 			     section->key);
 	else if (suggestion.p)
-		field_reject(r, member, NULL, "unknown; did you mean %s%s%s", buf_view(&path).p,
+		field_reject(r, member, nullptr, "unknown; did you mean %s%s%s", buf_view(&path).p,
 			     path.n ? "." : "", suggestion.p);
 	else
-		field_reject(r, member, NULL, "unknown key; remove it");
+		field_reject(r, member, nullptr, "unknown key; remove it");
 	buf_release(&path);
 }
 

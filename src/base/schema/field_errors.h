@@ -12,7 +12,7 @@ enum { PHRASE_BYTES_MAX = 4096 };
 static inline const char *field_key(const struct field_row *row, bool is_stored)
 {
 	if (row->form == (is_stored ? FIELD_GIVEN : FIELD_STORED))
-		return NULL;
+		return nullptr;
 	return is_stored && row->stored_key ? row->stored_key : row->key;
 }
 

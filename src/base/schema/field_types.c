@@ -34,7 +34,7 @@ static bool read_integer(struct field_reader *r, const struct field_row *row,
 	if (node->kind == NODE_LITERAL && !field_is_json_integer(node))
 		return field_wrong_type(r);
 	if (node->kind == NODE_LITERAL && strpbrk(node->text.p, ".eE")) /* 2.0 or 2e3 */
-		return str_to_int(arena_printf(r->a, "%.0f", strtod(node->text.p, NULL)), row->min,
+		return str_to_int(arena_printf(r->a, "%.0f", strtod(node->text.p, nullptr)), row->min,
 				  row->max, member);
 	return str_to_int(node->text, row->min, row->max, member);
 }
@@ -43,7 +43,7 @@ static struct node *write_integer(struct arena *a, const struct field_row *row, 
 {
 	const int64_t value = *(const int64_t *)member;
 
-	return value >= row->min && value <= row->max ? integer_node(a, value) : NULL;
+	return value >= row->min && value <= row->max ? integer_node(a, value) : nullptr;
 }
 
 /* The minimum protects users from using the wrong unit, so it does not apply to stored values. */
@@ -71,8 +71,8 @@ static struct node *write_scaled(struct arena *a, const struct field_row *row, c
 	return integer_node(a, *(const int64_t *)member);
 }
 
-const struct field_type as_integer = {"integer", LITERAL_KINDS, read_integer, write_integer, NULL};
-const struct field_type as_decimal = {"decimal", LITERAL_KINDS, read_decimal, write_scaled, NULL};
+const struct field_type as_integer = {"integer", LITERAL_KINDS, read_integer, write_integer, nullptr};
+const struct field_type as_decimal = {"decimal", LITERAL_KINDS, read_decimal, write_scaled, nullptr};
 const struct field_type as_date = {"date", LITERAL_KINDS, read_date, write_scaled,
 				   .syntax = "YYYY-MM-DD"};
 
@@ -81,8 +81,8 @@ const struct field_type as_date = {"date", LITERAL_KINDS, read_date, write_scale
 static bool read_bool(struct field_reader *r, const struct field_row *row, const struct node *node,
 		      void *member)
 {
-	static const char *const yes[] = {"true", "True", "TRUE", NULL};
-	static const char *const no[] = {"false", "False", "FALSE", NULL};
+	static const char *const yes[] = {"true", "True", "TRUE", nullptr};
+	static const char *const no[] = {"false", "False", "FALSE", nullptr};
 
 	*(bool *)member = str_among(node->text, yes) >= 0;
 	return *(bool *)member || str_among(node->text, no) >= 0 || field_wrong_type(r);
@@ -96,7 +96,7 @@ static struct node *write_bool(struct arena *a, const struct field_row *row, con
 /* Omits false, so that a new key does not change the hashes of older profile versions. */
 static struct node *write_flag(struct arena *a, const struct field_row *row, const void *member)
 {
-	return *(const bool *)member ? write_bool(a, row, member) : NULL;
+	return *(const bool *)member ? write_bool(a, row, member) : nullptr;
 }
 
 static bool read_choice(struct field_reader *r, const struct field_row *row,
@@ -111,12 +111,12 @@ static struct node *write_choice(struct arena *a, const struct field_row *row, c
 	for (int i = 0; row->choices[i]; i++)
 		if (i == *(const int *)member)
 			return node_new(a, NODE_STRING, str_c(row->choices[i]));
-	return NULL;
+	return nullptr;
 }
 
-const struct field_type as_bool = {"boolean", LITERAL_KINDS, read_bool, write_bool, NULL};
-const struct field_type as_flag = {"boolean", LITERAL_KINDS, read_bool, write_flag, NULL};
-const struct field_type as_choice = {"string", FIELD_TEXT_KINDS, read_choice, write_choice, NULL};
+const struct field_type as_bool = {"boolean", LITERAL_KINDS, read_bool, write_bool, nullptr};
+const struct field_type as_flag = {"boolean", LITERAL_KINDS, read_bool, write_flag, nullptr};
+const struct field_type as_choice = {"string", FIELD_TEXT_KINDS, read_choice, write_choice, nullptr};
 
 /* ---- strings ---- */
 
@@ -137,7 +137,7 @@ struct node *field_write_text(struct arena *a, const struct field_row *row, cons
 {
 	const struct str *text = member;
 
-	return text->p ? node_new(a, NODE_STRING, *text) : NULL;
+	return text->p ? node_new(a, NODE_STRING, *text) : nullptr;
 }
 
 static bool read_line(struct field_reader *r, const struct field_row *row, const struct node *node,
@@ -146,7 +146,7 @@ static bool read_line(struct field_reader *r, const struct field_row *row, const
 	for (size_t i = 0; i < node->text.n; i++)
 		if (iscntrl((unsigned char)node->text.p[i]))
 			return field_reject(
-				r, node, NULL,
+				r, node, nullptr,
 				"contains a line break or another control character; remove it");
 	return read_text(r, row, node, member);
 }
@@ -169,9 +169,9 @@ static bool read_name(struct field_reader *r, const struct field_row *row, const
 	       str_only(node->text, "abcdefghijklmnopqrstuvwxyz0123456789_-");
 }
 
-const struct field_type as_text = {"string", FIELD_TEXT_KINDS, read_text, field_write_text, NULL};
-const struct field_type as_line = {"string", FIELD_TEXT_KINDS, read_line, field_write_text, NULL};
-const struct field_type as_string = {"string", FIELD_TEXT_KINDS, read_string, NULL, NULL};
+const struct field_type as_text = {"string", FIELD_TEXT_KINDS, read_text, field_write_text, nullptr};
+const struct field_type as_line = {"string", FIELD_TEXT_KINDS, read_line, field_write_text, nullptr};
+const struct field_type as_string = {"string", FIELD_TEXT_KINDS, read_string, nullptr, nullptr};
 const struct field_type as_name = {"name", FIELD_TEXT_KINDS, read_name, field_write_text,
 				   .syntax = "characters a-z 0-9 _ -"};
 
@@ -185,7 +185,7 @@ static bool read_pattern(struct field_reader *r, const struct field_row *row,
 	if (node->text.n == 0 || node->text.n > (size_t)row->max)
 		return false;
 	if (regex_compile(r->a, arena_str(r->a, node->text), member, &err) != ST_OK)
-		return field_reject(r, node, NULL, "%s", err.text);
+		return field_reject(r, node, nullptr, "%s", err.text);
 	return true;
 }
 
@@ -195,7 +195,7 @@ static struct node *write_pattern(struct arena *a, const struct field_row *row, 
 }
 
 const struct field_type as_pattern = {"regular expression", FIELD_TEXT_KINDS, read_pattern,
-				      write_pattern, NULL};
+				      write_pattern, nullptr};
 
 /* ---- maps ---- */
 
@@ -207,9 +207,9 @@ static bool read_map(struct field_reader *r, const struct field_row *row, const 
 
 struct node *field_write_map(struct arena *a, const struct field_row *row, const void *member)
 {
-	struct node *map = node_new(a, NODE_MAP, str_c(NULL));
+	struct node *map = node_new(a, NODE_MAP, str_c(nullptr));
 
-	return field_write(a, row->rows, member, map) && map->child ? map : NULL;
+	return field_write(a, row->rows, member, map) && map->child ? map : nullptr;
 }
 
 static bool read_node(struct field_reader *r, const struct field_row *row, const struct node *node,
@@ -219,5 +219,5 @@ static bool read_node(struct field_reader *r, const struct field_row *row, const
 	return true;
 }
 
-const struct field_type as_map = {"map", NODE_MAP, read_map, field_write_map, NULL};
-const struct field_type as_node = {"value", ALL_KINDS, read_node, NULL, NULL};
+const struct field_type as_map = {"map", NODE_MAP, read_map, field_write_map, nullptr};
+const struct field_type as_node = {"value", ALL_KINDS, read_node, nullptr, nullptr};

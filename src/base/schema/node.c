@@ -44,12 +44,12 @@ struct node *node_append(struct node *parent, struct str key, struct node *child
 
 struct node *node_get(const struct node *map, struct str key)
 {
-	return map && map->kind == NODE_MAP ? *link_to(map, key) : NULL;
+	return map && map->kind == NODE_MAP ? *link_to(map, key) : nullptr;
 }
 
 const struct node *node_item(const struct node *list, int index)
 {
-	const struct node *item = list ? list->child : NULL;
+	const struct node *item = list ? list->child : nullptr;
 
 	while (item && item->index != index)
 		item = item->next;
@@ -61,14 +61,14 @@ void node_merge(struct arena *a, struct node *map, struct str key, const struct 
 	struct node *own = node_get(map, key);
 
 	if (!own)
-		own = node_append(map, key, node_new(a, NODE_NULL, str_c(NULL)));
+		own = node_append(map, key, node_new(a, NODE_NULL, str_c(nullptr)));
 	if (own->kind != NODE_MAP || value->kind != NODE_MAP) {
 		own->kind = value->kind;
 		own->text = value->text;
 		own->is_plain = value->is_plain;
 		own->source = value->source;
 		own->line = value->line;
-		own->child = own->last_child = NULL;
+		own->child = own->last_child = nullptr;
 		own->n_child = 0;
 	}
 	for (const struct node *child = value->child; child; child = child->next)
@@ -107,7 +107,7 @@ struct node *node_of_json(struct arena *a, const struct json *json)
 
 	switch (json_kind(json)) {
 	case JSON_NULL:
-		return node_new(a, NODE_NULL, str_c(NULL));
+		return node_new(a, NODE_NULL, str_c(nullptr));
 	case JSON_BOOL:
 		return node_new(a, NODE_LITERAL, str_c(json_bool(json) ? "true" : "false"));
 	case JSON_INT:
@@ -116,12 +116,12 @@ struct node *node_of_json(struct arena *a, const struct json *json)
 	case JSON_STRING:
 		return node_new(a, NODE_STRING, json_str(json));
 	case JSON_ARRAY:
-		node = node_new(a, NODE_LIST, str_c(NULL));
+		node = node_new(a, NODE_LIST, str_c(nullptr));
 		for (size_t i = 0; i < json_size(json); i++)
-			node_append(node, str_c(NULL), node_of_json(a, json_item(json, i)));
+			node_append(node, str_c(nullptr), node_of_json(a, json_item(json, i)));
 		return node;
 	default:
-		node = node_new(a, NODE_MAP, str_c(NULL));
+		node = node_new(a, NODE_MAP, str_c(nullptr));
 		for (size_t i = 0; json_member(json, i, &key, &value); i++)
 			node_append(node, arena_str(a, key), node_of_json(a, value));
 		return node;
@@ -160,7 +160,7 @@ static void put_json(struct json_out *out, const char *key, const struct node *n
 	} else if (node->kind == NODE_LIST) {
 		json_open(out, key, '[');
 		for (const struct node *child = node->child; child; child = child->next)
-			put_json(out, NULL, child);
+			put_json(out, nullptr, child);
 		json_close(out, ']');
 	} else if (node->kind == NODE_LITERAL) {
 		json_put_raw(out, key, node->text);
@@ -173,17 +173,17 @@ struct str node_to_json(struct arena *a, const struct node *node, size_t max_byt
 {
 	struct buf text = BUF(max_bytes);
 
-	put_json(&(struct json_out){.buf = &text}, NULL, node);
+	put_json(&(struct json_out){.buf = &text}, nullptr, node);
 	if (!text.full)
 		return arena_take(a, &text);
 	buf_release(&text);
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 static bool is_literal(const struct node *node)
 {
-	struct json *value = node->is_plain ? json_or_null(node->text) : NULL;
-	const bool is_parsed = value != NULL;
+	struct json *value = node->is_plain ? json_or_null(node->text) : nullptr;
+	const bool is_parsed = value != nullptr;
 
 	json_free(value);
 	return is_parsed || node->kind == NODE_LITERAL;
@@ -210,7 +210,7 @@ struct str node_to_value(struct arena *a, const struct node *node)
 	struct buf text = BUF(SIZE_MAX / 2);
 	struct node root = *node;
 
-	root.key = str_c(NULL);
+	root.key = str_c(nullptr);
 	put_value(&(struct json_out){.buf = &text}, &root);
 	return arena_take(a, &text);
 }

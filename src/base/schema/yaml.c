@@ -172,9 +172,9 @@ static enum status read_list(struct reader *r, int depth, struct node *list)
 	list->kind = NODE_LIST;
 	while (status == ST_OK && (status = next_event(r)) == ST_OK &&
 	       r->event.type != YAML_SEQUENCE_END_EVENT) {
-		struct node *item = node_new(r->arena, NODE_NULL, str_c(NULL));
+		struct node *item = node_new(r->arena, NODE_NULL, str_c(nullptr));
 
-		status = read_node(r, depth, node_append(list, str_c(NULL), item));
+		status = read_node(r, depth, node_append(list, str_c(nullptr), item));
 	}
 	return status;
 }
@@ -197,7 +197,7 @@ static enum status read_member(struct reader *r, int depth, struct node *map)
 					 .p);
 
 	struct node *member =
-		node_append(map, key.text, node_new(r->arena, NODE_NULL, str_c(NULL)));
+		node_append(map, key.text, node_new(r->arena, NODE_NULL, str_c(nullptr)));
 	if (next_event(r) != ST_OK || read_node(r, depth, member) != ST_OK)
 		return ST_INVALID;
 	member->line = key.line;
@@ -270,7 +270,7 @@ enum status yaml_read(struct arena *a, const struct node_source *source, struct 
 		      struct node **out, struct err *err)
 {
 	struct reader r = {.arena = a, .source = source, .text = text, .err = err};
-	struct node *root = node_new(a, NODE_MAP, str_c(NULL));
+	struct node *root = node_new(a, NODE_MAP, str_c(nullptr));
 
 	if (!yaml_parser_initialize(&r.parser))
 		BUG("out of memory");
@@ -289,7 +289,7 @@ enum status yaml_read(struct arena *a, const struct node_source *source, struct 
 
 static int add_scalar(yaml_document_t *document, struct str text, yaml_scalar_style_t style)
 {
-	return yaml_document_add_scalar(document, NULL, (const yaml_char_t *)text.p, (int)text.n,
+	return yaml_document_add_scalar(document, nullptr, (const yaml_char_t *)text.p, (int)text.n,
 					style);
 }
 
@@ -313,13 +313,13 @@ static int add_value(yaml_document_t *document, const struct json *value)
 		return id;
 	}
 	if (json_kind(value) == JSON_ARRAY) {
-		id = yaml_document_add_sequence(document, NULL, YAML_BLOCK_SEQUENCE_STYLE);
+		id = yaml_document_add_sequence(document, nullptr, YAML_BLOCK_SEQUENCE_STYLE);
 		for (size_t i = 0; i < json_size(value); i++)
 			yaml_document_append_sequence_item(
 				document, id, add_value(document, json_item(value, i)));
 		return id;
 	}
-	id = yaml_document_add_mapping(document, NULL, YAML_BLOCK_MAPPING_STYLE);
+	id = yaml_document_add_mapping(document, nullptr, YAML_BLOCK_MAPPING_STYLE);
 	for (size_t i = 0; json_member(value, i, &key, &member); i++)
 		yaml_document_append_mapping_pair(document, id,
 						  add_scalar(document, key, YAML_ANY_SCALAR_STYLE),
@@ -339,7 +339,7 @@ void yaml_write(const struct json *value, struct buf *out)
 	yaml_emitter_t emitter;
 
 	if (!yaml_emitter_initialize(&emitter) ||
-	    !yaml_document_initialize(&document, NULL, NULL, NULL, true, true))
+	    !yaml_document_initialize(&document, nullptr, nullptr, nullptr, true, true))
 		BUG("out of memory");
 	yaml_emitter_set_output(&emitter, write_bytes, out);
 	yaml_emitter_set_unicode(&emitter, true);

@@ -132,7 +132,7 @@ struct str http_exchange_header(struct http_exchange *x, const char *name)
 
 	MHD_get_connection_values(((struct request *)x)->connection, MHD_HEADER_KIND, on_header,
 				  &search);
-	return search.n_found == 1 ? search.value : str_c(NULL);
+	return search.n_found == 1 ? search.value : str_c(nullptr);
 }
 
 const char *http_exchange_cookie(struct http_exchange *x, const char *name)
@@ -142,7 +142,7 @@ const char *http_exchange_cookie(struct http_exchange *x, const char *name)
 	while (str_part(&rest, ";", &cookie))
 		if (str_part(&cookie, "=", &key) && str_is(str_trim(key), name))
 			return arena_str(x->a, cookie).p;
-	return NULL;
+	return nullptr;
 }
 
 const char *http_exchange_field(const struct http_exchange *x, const char *name)
@@ -151,13 +151,13 @@ const char *http_exchange_field(const struct http_exchange *x, const char *name)
 		if (strcmp(x->field[i].name, name) == 0)
 			return x->field[i].value;
 	}
-	return NULL;
+	return nullptr;
 }
 
 void http_exchange_reject(struct http_exchange *x, int status, const char *text)
 {
 	x->status = status;
-	x->type = NULL;
+	x->type = nullptr;
 	x->body = arena_printf(x->a, "%s\n", text);
 }
 
@@ -242,7 +242,7 @@ static enum MHD_Result send_response(const struct http_server *server, struct re
 	struct http_exchange *x = &request->exchange;
 	struct MHD_Response *response = mem_must(
 		x->stream.read ? MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, CHUNK_BYTES,
-								   on_read, &x->stream, NULL)
+								   on_read, &x->stream, nullptr)
 			       : MHD_create_response_from_buffer(x->body.n, (void *)x->body.p,
 								 MHD_RESPMEM_MUST_COPY));
 
@@ -351,7 +351,7 @@ static void on_completed(void *owner, struct MHD_Connection *c, void **state,
 		request->exchange.stream.close(request->exchange.stream.owner);
 	arena_free(request->exchange.a);
 	free(request);
-	*state = NULL;
+	*state = nullptr;
 }
 
 /* ---- the server ---- */
@@ -373,7 +373,7 @@ static enum status start(struct http_server *server, struct err *err)
 	/* clang-format off */
 	server->daemon = MHD_start_daemon(
 		MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC,
-		0, NULL, NULL, on_request, server,
+		0, nullptr, nullptr, on_request, server,
 		MHD_OPTION_LISTEN_SOCKET, fd,
 		MHD_OPTION_STRICT_FOR_CLIENT, 1,
 		MHD_OPTION_NOTIFY_CONNECTION, on_connection, server,
@@ -382,7 +382,7 @@ static enum status start(struct http_server *server, struct err *err)
 		MHD_OPTION_CONNECTION_TIMEOUT, (unsigned int)IDLE_S,
 		MHD_OPTION_END);
 	/* clang-format on */
-	pthread_sigmask(SIG_SETMASK, &previous, NULL);
+	pthread_sigmask(SIG_SETMASK, &previous, nullptr);
 	return server->daemon ? ST_OK
 			      : err_set(err, ST_DOWN, "libmicrohttpd cannot start a thread");
 }
@@ -394,7 +394,7 @@ enum status http_server_open(const struct http_server_setup *setup, struct http_
 
 	server->setup = *setup;
 	buf_init(&server->url, URL_BYTES_MAX);
-	pthread_mutex_init(&server->lock, NULL);
+	pthread_mutex_init(&server->lock, nullptr);
 	TAILQ_INIT(&server->waiting);
 
 	const enum status status = start(server, err);
@@ -429,7 +429,7 @@ bool http_server_is_address(const char *listen)
 {
 	struct addrinfo *address;
 
-	if (listener_parse(listen, &address, NULL) != ST_OK)
+	if (listener_parse(listen, &address, nullptr) != ST_OK)
 		return false;
 	freeaddrinfo(address);
 	return true;

@@ -97,7 +97,7 @@ struct multipart *multipart_begin(struct MHD_Connection *c, struct http_exchange
 	else
 		return m;
 	multipart_free(m);
-	return NULL;
+	return nullptr;
 }
 
 bool multipart_add(struct multipart *m, struct str bytes)
@@ -112,7 +112,7 @@ struct str multipart_end(struct multipart *m, struct http_exchange *x)
 {
 	const bool is_complete = MHD_destroy_post_processor(m->parser) == MHD_YES;
 
-	m->parser = NULL;
+	m->parser = nullptr;
 	if (m->is_malformed || !is_complete)
 		http_exchange_reject(x, HTTP_BAD_REQUEST, "The form is malformed or incomplete.");
 	else if (m->is_disk_full)

@@ -32,10 +32,10 @@ static UConverter *open_strict(const char *name)
 
 	/* ICU would take these for the encoding of the locale, a file name, or options. */
 	if (!*name || strpbrk(name, "/,"))
-		return NULL;
+		return nullptr;
 	UConverter *converter = ucnv_open(name, &error);
 
-	ucnv_setToUCallBack(converter, UCNV_TO_U_CALLBACK_STOP, NULL, NULL, NULL, &error);
+	ucnv_setToUCallBack(converter, UCNV_TO_U_CALLBACK_STOP, nullptr, nullptr, nullptr, &error);
 	return converter;
 }
 
@@ -44,7 +44,7 @@ static UConverter *open_strict(const char *name)
 static UConverter *open_converter(const char *encoding, struct str head)
 {
 	char name[NAME_BYTES_MAX];
-	UConverter *converter = NULL;
+	UConverter *converter = nullptr;
 
 	if (ucnv_compareNames(encoding, "UTF-16") == 0 && !str_starts(head, "\xFE\xFF"))
 		return open_strict("UTF-16LE");
@@ -104,14 +104,14 @@ static struct str convert(struct decode *d, struct str in)
 
 	if (!d->converter && !(d->converter = open_converter(d->encoding, in)))
 		BUG("unsupported encoding '%s'", d->encoding);
-	ucnv_toUnicode(d->converter, &to, d->units + UNITS_MAX, &from, in.p + in.n, NULL, in.n == 0,
+	ucnv_toUnicode(d->converter, &to, d->units + UNITS_MAX, &from, in.p + in.n, nullptr, in.n == 0,
 		       &error);
 	d->done_bytes += from - in.p;
 	if (U_FAILURE(error))
 		record_invalid_byte(d);
 	error = U_ZERO_ERROR;
 	u_strToUTF8WithSub(d->out, OUT_BYTES, &n, d->units, (int32_t)(to - d->units), U'\uFFFD',
-			   NULL, &error);
+			   nullptr, &error);
 	return (struct str){d->out, (size_t)n};
 }
 
@@ -147,7 +147,7 @@ static bool is_utf8_text(FILE *f)
 	enum status status;
 	struct str text;
 
-	while ((status = decode_next(d, &text, NULL)) == ST_OK && text.n &&
+	while ((status = decode_next(d, &text, nullptr)) == ST_OK && text.n &&
 	       !memchr(text.p, '\0', text.n) && !str_has(text, "\033$"))
 		continue;
 	decode_free(d);
@@ -160,7 +160,7 @@ const char *decode_detect(FILE *f, const char *otherwise)
 	UErrorCode error = U_ZERO_ERROR;
 	char head[BOM_BYTES_MAX];
 	const size_t n = fread(head, 1, sizeof(head), f);
-	const char *marked = ucnv_detectUnicodeSignature(head, (int32_t)n, NULL, &error);
+	const char *marked = ucnv_detectUnicodeSignature(head, (int32_t)n, nullptr, &error);
 
 	/* The mark of UTF-7 is ordinary text. */
 	if (marked && strcmp(marked, "UTF-7") != 0)

@@ -100,9 +100,9 @@ const struct regex *regex_builtin(struct arena *a, const char *pattern)
 
 int64_t regex_match(const struct regex *regex, struct str text, size_t at)
 {
-	pcre2_match_data *found = mem_must(pcre2_match_data_create(1, NULL));
+	pcre2_match_data *found = mem_must(pcre2_match_data_create(1, nullptr));
 	const int rc = pcre2_match(regex->code, (PCRE2_SPTR)(text.p ? text.p : ""), text.n, at,
-				   PCRE2_NO_UTF_CHECK, found, NULL);
+				   PCRE2_NO_UTF_CHECK, found, nullptr);
 	const int64_t bytes = rc >= 0 ? (int64_t)(pcre2_get_ovector_pointer(found)[1] - at) : -1;
 
 	if (rc < 0 && rc != PCRE2_ERROR_NOMATCH)

@@ -70,8 +70,8 @@ static int on_step(pcre2_callout_block *step, void *data)
 static enum regex_result search(const struct regex *regex, struct str text, struct walk *walk,
 				struct span *match, struct err *why)
 {
-	pcre2_match_context *limits = mem_must(pcre2_match_context_create(NULL));
-	pcre2_match_data *found = mem_must(pcre2_match_data_create(1, NULL));
+	pcre2_match_context *limits = mem_must(pcre2_match_context_create(nullptr));
+	pcre2_match_data *found = mem_must(pcre2_match_data_create(1, nullptr));
 
 	walk->pattern = regex->pattern.p;
 	walk->work_left -= CALL_WORK;

@@ -57,7 +57,7 @@ static UBreakIterator *iterate(UBreakIteratorType type, struct str s)
 		(void)pthread_setspecific(iterators_key, own);
 	}
 	if (!own->of_type[type])
-		own->of_type[type] = ubrk_open(type, "", NULL, 0, &error);
+		own->of_type[type] = ubrk_open(type, "", nullptr, 0, &error);
 	own->text = utext_openUTF8(own->text, s.p, (int64_t)s.n, &error);
 	if (U_SUCCESS(error))
 		ubrk_setUText(own->of_type[type], own->text, &error);
@@ -96,7 +96,7 @@ size_t text_grapheme_end(struct str s, size_t at)
 int64_t text_graphemes(struct str s)
 {
 	const size_t n_ascii = utf8_ascii_prefix(s);
-	const char *cr = n_ascii ? memchr(s.p, '\r', n_ascii) : NULL;
+	const char *cr = n_ascii ? memchr(s.p, '\r', n_ascii) : nullptr;
 	size_t at = cr ? (size_t)(cr - s.p) : n_ascii, last = at - (at > 0);
 	int64_t n = (int64_t)at;
 
@@ -154,8 +154,8 @@ static void add_abbreviations(struct arena *a, const char *locale)
 {
 	UErrorCode error = U_ZERO_ERROR;
 	UResourceBundle *rules = ures_open("ICUDATA-brkitr", locale, &error);
-	UResourceBundle *exceptions = ures_getByKey(rules, "exceptions", NULL, &error);
-	UResourceBundle *list = ures_getByKey(exceptions, "SentenceBreak", NULL, &error);
+	UResourceBundle *exceptions = ures_getByKey(rules, "exceptions", nullptr, &error);
+	UResourceBundle *list = ures_getByKey(exceptions, "SentenceBreak", nullptr, &error);
 
 	for (int i = 0; i < ures_getSize(list); i++) {
 		char word[ABBREVIATION_BYTES_MAX];
@@ -178,7 +178,7 @@ static void add_abbreviations(struct arena *a, const char *locale)
 static void load_abbreviations(void)
 {
 	static const char *const languages_with_a_list[] = {"de", "en", "es", "fr",
-							    "it", "pt", "ru", NULL};
+							    "it", "pt", "ru", nullptr};
 	static struct arena *words; /* never freed */
 
 	words = arena_new();

@@ -82,7 +82,7 @@ static struct zone *load_zone(struct str name)
 	GTimeZone *file = g_time_zone_new_identifier(path);
 
 	if (!file)
-		return NULL;
+		return nullptr;
 	struct zone *zone = mem_new(struct zone);
 
 	memcpy(zone->name, name.p, name.n);
@@ -117,7 +117,7 @@ const struct zone *zone_find(struct str name)
 	struct zone *zone;
 
 	if (!is_zone_name(name))
-		return NULL;
+		return nullptr;
 	pthread_mutex_lock(&mutex);
 	for (zone = loaded; zone && !str_is(name, zone->name);)
 		zone = zone->next;

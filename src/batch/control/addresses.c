@@ -22,7 +22,7 @@ const char *addresses_of_job(struct arena *a, const struct profile *profile, con
 {
 	if (profile->send)
 		return email_recipients(a, profile, job).p;
-	return str_has(job->data_subject, "@") ? arena_str(a, job->data_subject).p : NULL;
+	return str_has(job->data_subject, "@") ? arena_str(a, job->data_subject).p : nullptr;
 }
 
 void addresses_add(struct addresses *all, const char *lines, bool is_other)
@@ -73,7 +73,7 @@ static void put_result(int64_t n_emails, const struct entry *entry, int64_t n, s
 	for (; n_several < n && entry[n_several].n > 1; n_several++) {
 		if (n_several >= NAMED_MAX)
 			continue;
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_str(o, "address", entry[n_several].address);
 		json_put_int(o, "n", entry[n_several].n);
 		json_put_int(o, "n_other", entry[n_several].n_other);

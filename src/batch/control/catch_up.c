@@ -36,14 +36,14 @@ static const char *topic_in_settings(const struct settings *settings, const char
 	const struct mapping *mapping = settings_batch_mapping(settings, str_c(batch));
 
 	if (!mapping)
-		return NULL;
+		return nullptr;
 	struct profiles *profiles = profiles_open(settings, "", &(struct diagnostics){.n = 0});
 	const struct profile *profile =
-		profiles ? profiles_named(profiles, mapping->profile, &(struct err){0}) : NULL;
+		profiles ? profiles_named(profiles, mapping->profile, &(struct err){0}) : nullptr;
 	const bool may_follow = mapping_may_follow(mapping, profile);
 
 	profiles_free(profiles);
-	return may_follow ? mapping->topic : NULL;
+	return may_follow ? mapping->topic : nullptr;
 }
 
 static enum status ask_database(struct watch *w, struct err *err)
@@ -151,7 +151,7 @@ static enum status await(struct watch *w, struct err *err)
 		if (!w->has_worker ||
 		    clock_mono_ms() >= MIN(until_mono_ms, moved_mono_ms + PATIENCE_MS))
 			return give_up(w, err);
-		poll(NULL, 0, POLL_MS);
+		poll(nullptr, 0, POLL_MS);
 	}
 }
 

@@ -18,7 +18,7 @@ const struct json *find_job(struct context *ctx, const char *name, const char *s
 {
 	const bool is_number = str_to_int(str_c(name), 0, INT64_MAX, &(int64_t){0});
 	const struct json *jobs =
-		context_query(ctx, SQL(withdraw_find), is_number ? name : NULL, name, source);
+		context_query(ctx, SQL(withdraw_find), is_number ? name : nullptr, name, source);
 
 	if (json_size(jobs) == 0)
 		context_fail(ctx, EXIT_DATA, "no job has this id or number");

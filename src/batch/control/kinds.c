@@ -38,7 +38,7 @@ static struct finding *count_row(struct kinds *k, struct str code, struct str na
 
 	for (int n = 0; *at && !(str_eq((*at)->code, code) && str_eq((*at)->name, name)); n++) {
 		if (n == FINDINGS_MAX)
-			return NULL;
+			return nullptr;
 		at = &(*at)->next;
 	}
 	if (!*at) {
@@ -233,8 +233,8 @@ struct str kinds_json(const struct kinds *k)
 	struct json_out o = {.buf = &text};
 
 	if (!k->has_standard)
-		return str_c(NULL);
-	json_open(&o, NULL, '{');
+		return str_c(nullptr);
+	json_open(&o, nullptr, '{');
 	json_put_int(&o, "standard", k->n_standard);
 	json_put_int(&o, "model", k->n_model);
 	json_open(&o, "warnings", '[');
@@ -243,7 +243,7 @@ struct str kinds_json(const struct kinds *k)
 
 		if (!w.n_rows)
 			continue;
-		json_open(&o, NULL, '{');
+		json_open(&o, nullptr, '{');
 		json_put_str(&o, "code", w.code);
 		json_put_str(&o, "name", f->name);
 		json_put_int(&o, "rows", w.n_rows);
@@ -258,7 +258,7 @@ struct str kinds_json(const struct kinds *k)
 	json_open(&o, "unused", '[');
 	for (const struct finding *f = k->findings; f; f = f->next)
 		if (!warning_of(k, f).n_rows)
-			json_put_str(&o, NULL, f->name);
+			json_put_str(&o, nullptr, f->name);
 	json_close(&o, ']');
 	json_close(&o, '}');
 	return arena_take(k->arena, &text);
@@ -277,7 +277,7 @@ void kinds_put_counts(int64_t n_standard, int64_t n_model, struct terminal *term
 
 static const char *template_of(const struct json *warning)
 {
-	static const char *const members[] = {"task", "sources", NULL};
+	static const char *const members[] = {"task", "sources", nullptr};
 	const struct str code = member_str(warning, "code");
 
 	if (str_is(code, "check"))
@@ -313,7 +313,7 @@ void kinds_warn(const struct kinds *k, struct context *ctx)
 	struct terminal term = TERMINAL(false);
 	struct json *result;
 
-	if (!k->has_standard || json_read(kinds_json(k), &result, NULL) != JSON_OK)
+	if (!k->has_standard || json_read(kinds_json(k), &result, nullptr) != JSON_OK)
 		return;
 	const struct json *warnings = json_get(result, "warnings"),
 			  *unused = json_get(result, "unused");

@@ -11,7 +11,7 @@ static const struct cause {
 	{"gathering", "the next provider batch"},  {"budget", "reserved budget to return"},
 	{"daily_cap", "room under the daily cap"}, {"queue_full", "room in the batch queue"},
 	{"error", "a retry after an error"},	   {"lookup", "the provider to confirm"},
-	{NULL, "the provider's results"},
+	{nullptr, "the provider's results"},
 };
 
 const char *provider_wait_cause(const struct json *wait)

@@ -74,7 +74,7 @@ struct str reading_copy(struct arena *a, struct profiles *profiles, struct str j
 	struct buf row = BUF(BYTES_MAX);
 	struct json_out o = {.buf = &row};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "id", arena_printf(a, "job %lld", (long long)current.standing.from_no));
 	if (current.text.text.p) {
 		const struct answer text =

@@ -74,8 +74,8 @@ static void look_ahead(struct context *ctx, struct release *r)
 		await_intake(ctx, o->batch);
 		outlook = context_query(ctx, SQL(release_outlook), o->batch);
 	}
-	json_open(&out, NULL, '{');
-	json_put_members(&out, outlook, (const char *const[]){"versions", NULL});
+	json_open(&out, nullptr, '{');
+	json_put_members(&out, outlook, (const char *const[]){"versions", nullptr});
 	json_put_int(&out, "n_changed",
 		     release_count_changed(json_get(outlook, "versions"), &ctx->settings));
 	json_close(&out, '}');
@@ -144,7 +144,7 @@ static void end_hold(struct context *ctx, const struct release_options *o)
 	const bool may_wait = o->mode == RELEASE_AND_WAIT && !o->is_as_is;
 	enum status status;
 
-	while ((status = pg_query(ctx->pg, SQL(release_batch), param, 5, NULL, &ctx->err)) !=
+	while ((status = pg_query(ctx->pg, SQL(release_batch), param, 5, nullptr, &ctx->err)) !=
 		       ST_OK &&
 	       may_wait && !strcmp(ctx->err.code, "jobs_not_stored"))
 		await_intake(ctx, o->batch);
@@ -160,8 +160,8 @@ static int64_t end_hold_as_is(struct context *ctx, struct release_options *o)
 	context_script(ctx, SQL(begin));
 	/* Abandoning jobs changes the number of revisions, so compare it first. */
 	check_release(ctx, pg_query(ctx->pg, SQL(release_lock),
-				    QUERY_PARAMS(o->batch, o->n_revisions), NULL, &ctx->err));
-	o->n_revisions = NULL;
+				    QUERY_PARAMS(o->batch, o->n_revisions), nullptr, &ctx->err));
+	o->n_revisions = nullptr;
 	const struct pg_rows *rows = context_rows(ctx, SQL(release_abandon), o->batch, ctx->actor);
 
 	if (pg_text(rows, 0, HOLD).p || pg_int(rows, 0, N_ABANDONED) == 0)
@@ -172,7 +172,7 @@ static int64_t end_hold_as_is(struct context *ctx, struct release_options *o)
 
 static int await_workers(struct context *ctx, struct release *r, int64_t n_abandoned)
 {
-	static const char *const obstacles[] = {"no_worker", "paused", NULL};
+	static const char *const obstacles[] = {"no_worker", "paused", nullptr};
 	struct wait wait = {
 		.batch = r->options.batch, .goal = UNTIL_RELEASED, .obstacles = obstacles};
 
@@ -216,6 +216,6 @@ static int run(struct context *ctx, void *state)
 int release_run(struct context *ctx, const struct release_options *options,
 		struct release_result *out)
 {
-	*out = (struct release_result){.outlook = NULL};
+	*out = (struct release_result){.outlook = nullptr};
 	return context_try(ctx, run, &(struct release){.options = *options, .result = out});
 }

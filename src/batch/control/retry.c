@@ -19,7 +19,7 @@ struct retry {
 static const struct json *find_emails(struct context *ctx, const struct retry *r)
 {
 	const char *batch = r->options->batch;
-	const struct json *job = batch ? NULL
+	const struct json *job = batch ? nullptr
 				       : find_job(ctx, r->options->job, r->options->source,
 						  "nothing was retried", r->result);
 	const struct json *emails =
@@ -44,7 +44,7 @@ static int run(struct context *ctx, void *state)
 	const struct retry *r = state;
 	const struct json *before = find_emails(ctx, r);
 	const char *batch = r->options->batch, *job_no = member_str(before, "job_no").p;
-	const char *n_confirmed = NULL;
+	const char *n_confirmed = nullptr;
 	const bool is_unknown = r->options->is_unknown;
 
 	if (is_unknown && member_int(before, "unknown")) {
@@ -66,11 +66,11 @@ static int run(struct context *ctx, void *state)
 	struct buf text = BUF(RESULT_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_int(&o, "retried", member_int(done, "n_queued"));
 	json_put_int(&o, "blocked", member_int(done, "n_blocked"));
 	json_put_bool(&o, "were_unknown", is_unknown);
-	json_put_members(&o, after, (const char *const[]){NULL});
+	json_put_members(&o, after, (const char *const[]){nullptr});
 	json_close(&o, '}');
 	*r->result = context_keep(ctx, json_or_null(arena_take(ctx->a, &text)));
 	return job_no && member_int(done, "n_queued") == 0 ? EXIT_DATA : EXIT_DONE;
@@ -78,6 +78,6 @@ static int run(struct context *ctx, void *state)
 
 int retry_run(struct context *ctx, const struct retry_options *options, const struct json **result)
 {
-	*result = NULL;
+	*result = nullptr;
 	return context_try(ctx, run, &(struct retry){options, result});
 }

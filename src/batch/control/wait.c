@@ -72,7 +72,7 @@ static const struct explanation {
 	{"running", "waiting", "jobs are waiting for a model's response or rate limit"},
 	{"rerun", "waiting", "a rerun has yet to examine {n_jobs#job}"},
 	{"releasing", "waiting", "workers have yet to publish {n_jobs#output}"},
-	{NULL, "waiting", "jobs are queued behind other work"},
+	{nullptr, "waiting", "jobs are queued behind other work"},
 };
 /* clang-format on */
 
@@ -88,7 +88,7 @@ static const struct json *find_row(const struct json *rows, struct str waiting_f
 	for (size_t i = 0; i < json_size(rows); i++)
 		if (is_waiting_for(json_item(rows, i), waiting_for))
 			return json_item(rows, i);
-	return NULL;
+	return nullptr;
 }
 
 int64_t wait_count(const struct wait *wait, const char *waiting_for)
@@ -100,7 +100,7 @@ int64_t wait_count(const struct wait *wait, const char *waiting_for)
 
 static const struct json *provider_waits(const struct json *causes)
 {
-	return json_size(causes) ? json_get(json_item(causes, 0), "provider_waits") : NULL;
+	return json_size(causes) ? json_get(json_item(causes, 0), "provider_waits") : nullptr;
 }
 
 void wait_explain(const struct wait *wait)
@@ -115,7 +115,7 @@ void wait_explain(const struct wait *wait)
 		while (e->cause && !str_is(member_str(row, "cause"), e->cause))
 			e++;
 		terminal_fill(&term, row, e->why);
-		terminal_error(NULL, 0, e->what, term.text.p);
+		terminal_error(nullptr, 0, e->what, term.text.p);
 		buf_release(&term.text);
 	}
 }
@@ -130,7 +130,7 @@ static void announce_new_waits(const struct json *before, const struct json *now
 			continue;
 		provider_wait_put(&term, json_item(now, i));
 		progress_clear(progress);
-		terminal_error(NULL, 0, "waiting", term.text.p);
+		terminal_error(nullptr, 0, "waiting", term.text.p);
 		buf_release(&term.text);
 	}
 }
@@ -151,7 +151,7 @@ static enum status query_causes(struct context *ctx, struct wait *wait, struct j
 				    &ctx->err);
 	if (status != ST_OK && !ctx->is_served) {
 		pg_free(ctx->pg);
-		ctx->pg = NULL;
+		ctx->pg = nullptr;
 	}
 	if (status != ST_OK)
 		return status;
@@ -192,7 +192,7 @@ static void rest(int64_t query_ms, int64_t until_mono_ms)
 	const int64_t ms = MIN(REST_PER_QUERY * query_ms, speedup_ms(REST_MS_MAX));
 	const int64_t left_ms = until_mono_ms - clock_mono_ms();
 
-	poll(NULL, 0, (int)MAX(POLL_MS, MIN(ms, left_ms)));
+	poll(nullptr, 0, (int)MAX(POLL_MS, MIN(ms, left_ms)));
 }
 
 void wait_for_batch(struct context *ctx, struct wait *wait)
@@ -201,7 +201,7 @@ void wait_for_batch(struct context *ctx, struct wait *wait)
 		wait->timeout_ms ? clock_mono_ms() + wait->timeout_ms : INT64_MAX;
 	int64_t quiet_since_mono_ms = clock_mono_ms(), stall_ms = STALL_MS, n_all = 0;
 	int64_t last_query_ms = 0, recovered_mono_ms = 0;
-	struct json *causes = NULL;
+	struct json *causes = nullptr;
 	enum status status;
 
 	ctx->progress = progress_start();
@@ -237,7 +237,7 @@ void wait_for_batch(struct context *ctx, struct wait *wait)
 			if (status == ST_OK)
 				wait_explain(wait);
 			else
-				terminal_error(NULL, 0, "waiting for the database", ctx->err.text);
+				terminal_error(nullptr, 0, "waiting for the database", ctx->err.text);
 			quiet_since_mono_ms = now_mono_ms;
 			stall_ms = MIN(2 * stall_ms, LONG_STALL_MS);
 		}
@@ -250,7 +250,7 @@ void wait_for_batch(struct context *ctx, struct wait *wait)
 
 struct wait wait_for_intake(struct context *ctx, const char *batch)
 {
-	static const char *const obstacles[] = {"no_worker", "interrupted", "dead_letter", NULL};
+	static const char *const obstacles[] = {"no_worker", "interrupted", "dead_letter", nullptr};
 	struct wait wait = {.batch = batch, .goal = UNTIL_STORED, .obstacles = obstacles};
 
 	wait_for_batch(ctx, &wait);

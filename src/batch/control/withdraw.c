@@ -42,14 +42,14 @@ static const struct json *withdraw_expected(struct context *ctx, const struct js
 	struct json_out o = {.buf = &text};
 
 	if (!found.p)
-		return NULL;
+		return nullptr;
 	if (note)
 		context_error(ctx,
 			      "the note is not kept, because no worker has stored this job yet");
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "result", found);
 	json_put_null(&o, "released_at");
-	json_put_members(&o, job, (const char *const[]){"key", "batch", "state", NULL});
+	json_put_members(&o, job, (const char *const[]){"key", "batch", "state", nullptr});
 	json_close(&o, '}');
 	return context_keep(ctx, json_or_null(arena_take(ctx->a, &text)));
 }
@@ -75,6 +75,6 @@ static int run(struct context *ctx, void *state)
 int withdraw_run(struct context *ctx, const struct withdraw_options *options,
 		 const struct json **result)
 {
-	*result = NULL;
+	*result = nullptr;
 	return context_try(ctx, run, &(struct withdrawal){options, result});
 }

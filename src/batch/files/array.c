@@ -133,11 +133,11 @@ static bool fit_add(struct fit *fit, const struct rowfile_options *options, stru
 static struct fit fit_of_piece(const struct search *s)
 {
 	struct fit fit = {0};
-	struct json *item = NULL;
+	struct json *item = nullptr;
 	const struct json *value;
 	struct str key;
 
-	if (json_read_exact(buf_view(&s->piece), &item, NULL) == JSON_OK &&
+	if (json_read_exact(buf_view(&s->piece), &item, nullptr) == JSON_OK &&
 	    json_kind(item) == JSON_OBJECT)
 		for (size_t i = 0; json_member(item, i, &key, &value); i++)
 			fit_add(&fit, s->options, key);
@@ -148,9 +148,9 @@ static struct fit fit_of_piece(const struct search *s)
 /* A value that is too large, or has a key twice, makes only its own row invalid. */
 static bool is_intact(const struct buf *piece)
 {
-	struct json *value = NULL;
+	struct json *value = nullptr;
 	const enum json_error error =
-		piece->full ? JSON_TOO_LARGE : json_read_exact(buf_view(piece), &value, NULL);
+		piece->full ? JSON_TOO_LARGE : json_read_exact(buf_view(piece), &value, nullptr);
 
 	json_free(value);
 	return error == JSON_OK || error == JSON_DUPLICATE_KEY || error == JSON_TOO_LARGE;
@@ -195,9 +195,9 @@ static void add_outer_key(struct search *s, struct str key)
 
 static bool search_key(struct search *s, int depth)
 {
-	struct json *key = NULL;
+	struct json *key = nullptr;
 	const bool is_key = copy_value(&s->in, &s->piece) &&
-			    json_read(buf_view(&s->piece), &key, NULL) == JSON_OK &&
+			    json_read(buf_view(&s->piece), &key, nullptr) == JSON_OK &&
 			    json_kind(key) == JSON_STRING;
 
 	if (is_key && depth == 0)

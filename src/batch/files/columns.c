@@ -18,13 +18,13 @@ enum { NAMES_SHOWN_MAX = 20, NOTE_BYTES_MAX = 64 << 10 };
 
 /* A column with one of these names, in any case, is that member of the job. */
 static const char *const members_in_any_case[] = {"id",	       "task",	"language", "stakes",
-						  "not_after", "draft", NULL};
+						  "not_after", "draft", nullptr};
 /* These must match exactly, because "Profile" in an export usually means something else. `source`
  * and `revision` never match, or editing a CRM's "source" would turn the row into a second job. */
-static const char *const exact_members[] = {"profile", "batch", "tenant", "data_subject", NULL};
+static const char *const exact_members[] = {"profile", "batch", "tenant", "data_subject", nullptr};
 /* These members are lists or objects, so such a column would not do what its author expects. */
 static const char *const structured_members[] = {"variables", "constraints", "checks", "sources",
-						 "limits",    "tags",	     NULL};
+						 "limits",    "tags",	     nullptr};
 
 static bool has_declarations(const struct profile *profile)
 {
@@ -45,7 +45,7 @@ static struct str member_named(struct arena *a, const struct profile *profile,
 	if (str_is(lower, "sources") && profile && profile->cite_sources &&
 	    !str_row(lower, profile->variable, profile->n_variable))
 		return lower;
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 static bool has_draft_fields(const struct input *input)
@@ -97,7 +97,7 @@ static const struct declaration *declared_as(const struct profile *profile, stru
 		if (variable_is_named(profile->variable[i].name, name) &&
 		    !profile->variable[i].from.p)
 			return &profile->variable[i];
-	return NULL;
+	return nullptr;
 }
 
 static enum status check_names(const struct profile *profile, const struct layout *header,
@@ -225,7 +225,7 @@ struct rowfile_options columns_options(struct arena *a, const struct profile *pr
 					input.encoding.p,
 					expected,
 					n,
-					.id = id ? id->from : str_c(NULL),
+					.id = id ? id->from : str_c(nullptr),
 					.is_reread = input.n_filter > 0,
 					.is_export = profile && profile_describes_input(profile),
 					.n_required = n_required,
@@ -260,7 +260,7 @@ static struct cell_use use_of(const struct profile *profile, const struct input 
 	static const struct value_spec number = {.type = VARIABLE_NUMBER};
 	/* A row that names its own profile may have any types. */
 	const bool knows_types = profile && !input_member(input, "profile");
-	struct cell_use use = {knows_types ? &text : NULL, .is_unread = true};
+	struct cell_use use = {knows_types ? &text : nullptr, .is_unread = true};
 
 	for (const struct binding *b = input->binding; b < input->binding + input->n_binding; b++) {
 		if (!column_is_in(b->from, column) || !is_used(profile, b))
@@ -282,7 +282,7 @@ static struct cell_use use_of(const struct profile *profile, const struct input 
 		if (!c->reader && (c->test.at_least.p || c->test.at_most.p))
 			use.spec = &number;
 		else if (use.is_unread) /* `none_of: [1000]` must also drop 1,000 */
-			use.spec = NULL;
+			use.spec = nullptr;
 		use.is_unread = false;
 	}
 	use.spec = use.is_id ? &text : use.spec;
@@ -372,7 +372,7 @@ enum status columns_check_row(const struct profile *profile, const struct input 
 			      const struct json *row, struct err *err)
 {
 	const struct binding *draft =
-		profile && profile->input ? NULL : input_member(input, "draft");
+		profile && profile->input ? nullptr : input_member(input, "draft");
 	struct str text;
 
 	if (profile && profile->schema) /* compact JSON is one word */

@@ -77,7 +77,7 @@ struct copy *copy_open(FILE *source, bool is_gzip)
 	if (!c->temporary)
 		c->status = io_failed(c);
 	c->source = source;
-	c->gzip = is_gzip ? gzip_new(source, INFLATED_BYTES_MAX) : NULL;
+	c->gzip = is_gzip ? gzip_new(source, INFLATED_BYTES_MAX) : nullptr;
 	c->view = mem_must(fopencookie(c, "r", functions));
 	return c;
 }

@@ -110,7 +110,7 @@ static struct group *group_of(struct groups *g, struct str id)
 	uint8_t sha[SHA_BYTES];
 
 	sha256(id.p ? id : STR_OF(""), sha);
-	struct group *const *found = id.p ? tfind(sha, &g->by_key, compare_keys) : NULL;
+	struct group *const *found = id.p ? tfind(sha, &g->by_key, compare_keys) : nullptr;
 
 	if (found)
 		return *found;
@@ -166,8 +166,8 @@ static bool may_matter_above(const struct groups *g, const struct file_row *row,
 		return true;
 	struct arena *a = arena_new();
 	const enum filter_verdict verdict =
-		filter_rows(a, g->input, NULL, &(struct input_row){object, .is_hidden = true}, 1,
-			    NULL, &(struct filter_findings){0}, &(struct err){0});
+		filter_rows(a, g->input, nullptr, &(struct input_row){object, .is_hidden = true}, 1,
+			    nullptr, &(struct filter_findings){0}, &(struct err){0});
 
 	arena_free(a);
 	return verdict != FILTER_HIDDEN;
@@ -178,7 +178,7 @@ struct str groups_unformatted_id(struct arena *a, const struct input *input,
 {
 	struct json *object = json_or_null(row->unformatted);
 	bool unused;
-	const struct str id = object ? input_row_id(a, input, object, &unused) : str_c(NULL);
+	const struct str id = object ? input_row_id(a, input, object, &unused) : str_c(nullptr);
 
 	json_free(object);
 	return id;
@@ -191,11 +191,11 @@ void groups_add(struct groups *g, int file, const struct file_row *row, const st
 				      .no = row->no,
 				      .file = file,
 				      .is_hidden = row->is_hidden};
-	struct group *above = file == g->above_file ? g->above : NULL;
+	struct group *above = file == g->above_file ? g->above : nullptr;
 	struct arena *a = arena_new();
 	bool is_item;
 	const struct str id = input_row_id(a, g->input, object, &is_item);
-	struct group *own = id.p ? group_of(g, id) : NULL;
+	struct group *own = id.p ? group_of(g, id) : nullptr;
 
 	if (own && !own->unformatted_id.p)
 		own->unformatted_id = arena_str(g->arena, groups_unformatted_id(a, g->input, row));
@@ -207,7 +207,7 @@ void groups_add(struct groups *g, int file, const struct file_row *row, const st
 		g->totals = (struct totals){.arena = g->arena};
 	if (own && own != above)
 		totals_begin_group(&g->totals);
-	spooled.signs = totals_add(&g->totals, object, own != NULL);
+	spooled.signs = totals_add(&g->totals, object, own != nullptr);
 	if (own) {
 		g->last_id_at = spooled.at;
 	} else if (above && is_item && g->input->continuation_rows && !spooled.signs.has_label &&
@@ -217,7 +217,7 @@ void groups_add(struct groups *g, int file, const struct file_row *row, const st
 		g->n_summed += spooled.signs.sums_group;
 		own->is_continued = true;
 	}
-	g->above = own ? own : group_of(g, str_c(NULL));
+	g->above = own ? own : group_of(g, str_c(nullptr));
 	g->above_file = file;
 	if (own && g->input->n_filter)
 		survey(g, own, file, object);
@@ -234,12 +234,12 @@ void groups_add(struct groups *g, int file, const struct file_row *row, const st
 void groups_add_unreadable(struct groups *g, int file, const struct file_row *row)
 {
 	const struct str reading[] = {row->text, row->shifted};
-	struct group *first = NULL;
+	struct group *first = nullptr;
 
 	for (size_t i = 0; i < ARRAY_LEN(reading) && reading[i].p; i++) {
 		struct json *object;
 
-		if (json_read_exact(reading[i], &object, NULL) != JSON_OK) {
+		if (json_read_exact(reading[i], &object, nullptr) != JSON_OK) {
 			groups_give_up(g);
 			return;
 		}
@@ -258,7 +258,7 @@ void groups_add_unreadable(struct groups *g, int file, const struct file_row *ro
 
 void groups_interrupt(struct groups *g)
 {
-	g->above = g->above ? group_of(g, str_c(NULL)) : NULL;
+	g->above = g->above ? group_of(g, str_c(nullptr)) : nullptr;
 }
 
 void groups_give_up(struct groups *g)
@@ -286,7 +286,7 @@ static enum dead_reason load(struct groups *g, const struct spooled_row *row, st
 	char *text = mem_must(malloc(row->bytes));
 	const bool is_read =
 		pread(fileno(g->spool), text, row->bytes, row->at) == (ssize_t)row->bytes &&
-		json_read_exact((struct str){text, row->bytes}, &part->object[part->n], NULL) ==
+		json_read_exact((struct str){text, row->bytes}, &part->object[part->n], nullptr) ==
 			JSON_OK;
 
 	free(text);
@@ -337,7 +337,7 @@ static enum dead_reason check_doubtful(struct groups *g, struct arena *a,
 
 	if (reason != DEAD_NONE)
 		return reason;
-	if (input_job(a, g->input, part->row, part->n, &unused, NULL) != DEAD_conflict)
+	if (input_job(a, g->input, part->row, part->n, &unused, nullptr) != DEAD_conflict)
 		reason = reject_for(g, row, err);
 	json_free(part->object[--part->n]);
 	return reason;
@@ -355,13 +355,13 @@ static struct str unmarked_job(const struct groups *g, struct arena *a, struct p
 		part->row[i].is_dropped &= !part->row[i].is_marked;
 	}
 	if (!has_mark || input_job(a, g->input, part->row, part->n, &message, &unused) != DEAD_NONE)
-		return str_c(NULL);
+		return str_c(nullptr);
 	return message;
 }
 
 static struct dropped_row *list_dropped(struct arena *a, const struct part *part)
 {
-	struct dropped_row *first = NULL;
+	struct dropped_row *first = nullptr;
 
 	for (int i = part->n - 1; i >= 0; i--) {
 		const struct dropped_row row = {part->row[i].no, part->row[i].why_dropped, first};
@@ -397,7 +397,7 @@ static enum dead_reason job_of_part(struct groups *g, struct arena *a,
 	}
 	for (int i = 0; i < part.n && verdict == FILTER_KEEP; i++)
 		if (!part.row[i].is_dropped &&
-		    columns_check_digits(NULL, g->input, part.row[i].object, err) != ST_OK)
+		    columns_check_digits(nullptr, g->input, part.row[i].object, err) != ST_OK)
 			verdict = FILTER_INVALID;
 	if (verdict == FILTER_INVALID)
 		reason = DEAD_out_of_range;
@@ -435,15 +435,15 @@ static struct str sorted_meaning(const struct groups *g, struct arena *a,
 	const struct str name = json_quote(a, formats->profile->name);
 	const struct str message =
 		message_with_members(a, format_survey_mark(formats, a, line->text),
-				     (const char *const[]){"profile", NULL}, &name);
+				     (const char *const[]){"profile", nullptr}, &name);
 	struct job job;
 	struct err unused;
 
 	if (job_read(a, &(struct record){.value = message}, &job, &unused) != DEAD_NONE)
-		return str_c(NULL);
+		return str_c(nullptr);
 	job.today = job_day(a, clock_unix_ms(), "UTC");
 	if (job_bind(a, &job, formats->profile, &unused) != DEAD_NONE)
-		return str_c(NULL);
+		return str_c(nullptr);
 	return input_sort_items(a, g->input,
 				meaning_message(a, line->text, variables_formatted_json(a, &job)));
 }
@@ -529,7 +529,7 @@ static void identify(struct groups *g, struct arena *a, const struct group *grou
 	part.n = 0;
 	part.bytes = 0;
 	for (const struct spooled_row *row = group->first; row; row = row->next)
-		if (!row->is_doubtful && load(g, row, &part, NULL) != DEAD_NONE)
+		if (!row->is_doubtful && load(g, row, &part, nullptr) != DEAD_NONE)
 			break;
 	if (part.n)
 		groups_identify(a, part.row, part.n, out);
@@ -559,7 +559,7 @@ enum jobfile_result groups_next(struct groups *g, struct arena *a, struct jobfil
 	if (!g->error && fflush(g->spool) != 0)
 		g->error = errno;
 	if (g->error || g->is_incomplete) {
-		g->first = NULL;
+		g->first = nullptr;
 		out->error = g->error ? "unread" : "refused";
 		if (g->error)
 			return ERR_SET(&out->why, JOBFILE_IO_ERROR,

@@ -63,12 +63,12 @@ struct jobfile *jobfile_open(const struct jobfile_options *options)
 	*j = (struct jobfile){.path = options->path,
 			      .n_path = options->n_path,
 			      .profile = profile,
-			      .profiles = options->is_unbound ? NULL : options->profiles,
+			      .profiles = options->is_unbound ? nullptr : options->profiles,
 			      .defaults = options->defaults,
 			      .is_endless = options->is_endless,
 			      .withholding = options->withholding,
 			      .digest = profile && profile->send ? digest_begin("draftmill/input/1")
-								 : NULL,
+								 : nullptr,
 			      .arena = arena_new(),
 			      .line_arena = arena_new()};
 	if (profile && profile->input) {
@@ -130,20 +130,20 @@ static const struct input *input_of_object(struct jobfile *j, struct arena *a,
 					   const struct json *object)
 {
 	if (json_kind(object) != JSON_OBJECT)
-		return NULL;
+		return nullptr;
 	if (has_header(j))
 		return &j->csv;
 	struct input *input = arena_alloc(a, sizeof(*input));
 
 	*input = columns_of_object(a, j->profile, object);
-	return input_is_message(input, object) ? NULL : input;
+	return input_is_message(input, object) ? nullptr : input;
 }
 
 /* JSON has no header, and omits empty values. So a column is missing if no row has it, which must
  * be known before the first row passes a condition such as `none_of`. */
 static enum status find_filter_columns(struct jobfile *j, struct err *err)
 {
-	const struct input *input = j->profile ? j->profile->input : NULL;
+	const struct input *input = j->profile ? j->profile->input : nullptr;
 	bool is_found[FILTER_CONDITIONS_MAX] = {false}, has_row = false;
 	int missing = 0;
 	struct file_row row;
@@ -153,9 +153,9 @@ static enum status find_filter_columns(struct jobfile *j, struct err *err)
 		return ST_OK;
 	while (missing < input->n_filter && (got = rowfile_next(j->rows, &row)) != ROW_END) {
 		struct arena *a = arena_new();
-		struct json *object = NULL;
+		struct json *object = nullptr;
 
-		if (got == ROW_READ && json_read_exact(row.text, &object, NULL) == JSON_OK &&
+		if (got == ROW_READ && json_read_exact(row.text, &object, nullptr) == JSON_OK &&
 		    input_of_object(j, a, object)) {
 			has_row = true;
 			for (int i = missing; i < input->n_filter; i++)
@@ -188,12 +188,12 @@ static enum row_result find_marks(struct jobfile *j, struct file_row *row)
 	rowfile_rewind(j->rows);
 	while ((got = rowfile_next(j->rows, row)) != ROW_END) {
 		struct arena *a = arena_new();
-		struct json *object = NULL;
+		struct json *object = nullptr;
 
-		if (got == ROW_READ && json_read_exact(row->text, &object, NULL) == JSON_OK)
+		if (got == ROW_READ && json_read_exact(row->text, &object, nullptr) == JSON_OK)
 			format_survey_add_marks(
 				&j->formats[j->file], a,
-				may_be_row(j) ? input_of_object(j, a, object) : NULL, object);
+				may_be_row(j) ? input_of_object(j, a, object) : nullptr, object);
 		json_free(object);
 		arena_free(a);
 	}
@@ -266,7 +266,7 @@ static void close_file(struct jobfile *j)
 	j->done_bytes += rowfile_bytes(j->rows);
 	j->is_partial |= !rowfile_is_whole(j->rows) || (j->lacks_id && !j->has_id);
 	rowfile_close(j->rows);
-	j->rows = NULL;
+	j->rows = nullptr;
 	j->is_refused = j->has_id = j->lacks_id = false;
 	j->file++;
 }
@@ -276,7 +276,7 @@ static enum jobfile_result job_of_object(struct jobfile *j, const struct json *o
 {
 	struct input_row row = {object, .no = line->row_no, .is_hidden = is_hidden,
 				.date_orders = j->formats[j->file].date_orders};
-	const enum filter_verdict verdict = filter_rows(j->line_arena, line->input, NULL, &row, 1,
+	const enum filter_verdict verdict = filter_rows(j->line_arena, line->input, nullptr, &row, 1,
 							&j->drops, &line->findings, &line->why);
 	enum dead_reason reason = DEAD_out_of_range;
 
@@ -288,7 +288,7 @@ static enum jobfile_result job_of_object(struct jobfile *j, const struct json *o
 	if (reason == DEAD_NONE)
 		return JOBFILE_JOB;
 	if (verdict != FILTER_KEEP)
-		line->text = str_c(NULL);
+		line->text = str_c(nullptr);
 	groups_identify(j->line_arena, &row, 1, line);
 	if (verdict == FILTER_HIDDEN)
 		return JOBFILE_HIDDEN;
@@ -304,14 +304,14 @@ static enum jobfile_result job_of_row(struct jobfile *j, const struct file_row *
 				      struct jobfile_line *line)
 {
 	enum jobfile_result result = JOBFILE_JOB;
-	struct json *object = NULL;
+	struct json *object = nullptr;
 
 	line->text = row->text;
 	if (!may_be_row(j) && !format_survey_is_open(&j->formats[j->file]))
 		return result;
-	if (json_read_exact(row->text, &object, NULL) != JSON_OK && j->groups)
+	if (json_read_exact(row->text, &object, nullptr) != JSON_OK && j->groups)
 		groups_give_up(j->groups);
-	line->input = may_be_row(j) ? input_of_object(j, j->line_arena, object) : NULL;
+	line->input = may_be_row(j) ? input_of_object(j, j->line_arena, object) : nullptr;
 	if (!has_header(j) && object && !j->has_id) {
 		j->has_id = !line->input || !input_member(line->input, "id") ||
 			    input_identity(j->line_arena, line->input,
@@ -333,7 +333,7 @@ static enum jobfile_result job_of_row(struct jobfile *j, const struct file_row *
 		line->unformatted_id = groups_unformatted_id(j->line_arena, line->input, row);
 		result = job_of_object(j, object, row->is_hidden, line);
 	} else {
-		format_survey_add(&j->formats[j->file], j->line_arena, NULL,
+		format_survey_add(&j->formats[j->file], j->line_arena, nullptr,
 				  &(struct input_row){object, .no = row->no}, 1);
 	}
 	json_free(object);
@@ -347,16 +347,16 @@ static void identify_unreadable(struct jobfile *j, const struct file_row *row,
 	int n = 0;
 
 	for (size_t i = 0; i < ARRAY_LEN(reading) && reading[i].p; i++) {
-		struct json *object = NULL;
+		struct json *object = nullptr;
 
-		if (json_read_exact(reading[i], &object, NULL) == JSON_OK)
+		if (json_read_exact(reading[i], &object, nullptr) == JSON_OK)
 			line->identity[n] = input_identity(
 				j->line_arena, &j->csv, &(struct input_row){.object = object}, 1);
-		n += line->identity[n].p != NULL;
+		n += line->identity[n].p != nullptr;
 		json_free(object);
 	}
 	if (n > 1 && str_eq(line->identity[0], line->identity[1]))
-		line->identity[1] = str_c(NULL);
+		line->identity[1] = str_c(nullptr);
 	line->is_id_doubtful =
 		line->identity[1].p &&
 		!str_eq(input_member(&j->csv, "id")->from, rowfile_layout(j->rows)->column[0].name);
@@ -525,14 +525,14 @@ enum status jobfile_check_formats(const struct jobfile *j, struct err *err)
 struct str jobfile_filtered_by(struct jobfile *j, struct arena *a)
 {
 	return j->profile && j->profile->input ? filter_drops_json(a, j->profile->input, &j->drops)
-					       : str_c(NULL);
+					       : str_c(nullptr);
 }
 
 void jobfile_sha(struct jobfile *j, uint8_t out[SHA_BYTES])
 {
 	if (j->digest)
 		digest_end(j->digest, out);
-	j->digest = NULL;
+	j->digest = nullptr;
 }
 
 int64_t jobfile_bytes(const struct jobfile *j)

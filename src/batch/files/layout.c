@@ -286,7 +286,7 @@ static struct str unique_name(struct arena *a, const struct layout *layout, int 
 static void adopt_name(struct arena *a, const struct rowfile_options *options, struct str name,
 		       struct layout *layout)
 {
-	struct csv_column *alike = NULL;
+	struct csv_column *alike = nullptr;
 
 	for (struct csv_column *c = layout->column; c < layout->column + layout->n_column; c++) {
 		const bool is_alike = column_is_alike(name, c->heading);

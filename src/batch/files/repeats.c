@@ -46,7 +46,7 @@ static struct csv_column *first_with_heading(const struct layout *header, struct
 	EACH_COLUMN(c, header)
 		if (is_same_name(c->heading, name))
 			return c;
-	return NULL;
+	return nullptr;
 }
 
 /* ---- sources ---- */

@@ -127,8 +127,8 @@ static enum status open_binary(struct rowfile *f, const struct rowfile_options *
 	static const struct {
 		const char *magic, *code, *error;
 	} formats[] = {
-		{GZIP_MAGIC, NULL, NULL},
-		{ZIP_MAGIC, NULL, NULL},
+		{GZIP_MAGIC, nullptr, nullptr},
+		{ZIP_MAGIC, nullptr, nullptr},
 		{"\xD0\xCF\x11\xE0", "workbook",
 		 "it is an .xls file, or is encrypted; open it, and save it as .xlsx without a "
 		 "password"},
@@ -223,7 +223,7 @@ static enum status detect_format(struct rowfile *f, const char *path)
 	const struct str start = read_start(f), head = without_padding(start);
 	const bool is_named_json =
 		ends_with(path, ".jsonl") || ends_with(path, ".ndjson") || ends_with(path, ".json");
-	struct json *object = NULL;
+	struct json *object = nullptr;
 	struct err why = {.text = "over 8 MiB"};
 
 	if (ferror(f->file) || fseeko(f->file, -(off_t)start.n, SEEK_CUR) != 0)
@@ -300,8 +300,8 @@ static enum row_result next_item(struct rowfile *f, struct file_row *row)
 
 static bool is_object(struct str text)
 {
-	struct json *value = NULL;
-	const enum json_error error = json_read_exact(text, &value, NULL);
+	struct json *value = nullptr;
+	const enum json_error error = json_read_exact(text, &value, nullptr);
 	const bool is = error == JSON_DUPLICATE_KEY || json_kind(value) == JSON_OBJECT;
 
 	json_free(value);
@@ -543,7 +543,7 @@ static enum status survey_csv(struct rowfile *f, const char *path,
 static enum status open_csv(struct rowfile *f, const char *path,
 			    const struct rowfile_options *options)
 {
-	const char *unicode = f->encoding = decode_detect(f->file, NULL);
+	const char *unicode = f->encoding = decode_detect(f->file, nullptr);
 	enum status status = survey_csv(f, path, options);
 	struct csv_row header;
 
@@ -570,7 +570,7 @@ static struct str put_cells(const struct layout *layout, struct str cells, int f
 	for (; first > 0; first--)
 		csv_field(&cells);
 	buf_clear(out);
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	for (int i = -first; i < layout->n_column && (cells.n || fills); i++) {
 		const struct str cell = csv_field(&cells);
 
@@ -756,7 +756,7 @@ void rowfile_rewind(struct rowfile *f)
 	if (f->status != ST_OK)
 		return;
 	f->row_no = f->layout.n_summary = 0;
-	f->layout.summary_rows = str_c(NULL);
+	f->layout.summary_rows = str_c(nullptr);
 	free(f->summaries);
 	f->summaries = summaries_new();
 	f->has_endless_line = false;

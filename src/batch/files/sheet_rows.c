@@ -84,7 +84,7 @@ static int score_of(struct sheet_rows *t, const struct worksheet *which)
 	int score = 0;
 
 	/* A sheet with a faulty header still counts, so that another is not read in its place. */
-	if (find_header(t, a, sheet, &layout, NULL) != ST_OK && !layout.n_column)
+	if (find_header(t, a, sheet, &layout, nullptr) != ST_OK && !layout.n_column)
 		score = -1;
 	for (int i = 0; i < t->options->n_required; i++)
 		score += layout_has_column(&layout, t->options->expected[i]);
@@ -145,7 +145,7 @@ static const struct worksheet *sheet_named(struct sheet_rows *t, struct str name
 static const struct worksheet *choose_sheet(struct sheet_rows *t)
 {
 	const struct str named = t->options->sheet;
-	const struct worksheet *found = named.p ? sheet_named(t, named) : NULL;
+	const struct worksheet *found = named.p ? sheet_named(t, named) : nullptr;
 
 	if (found)
 		return found;
@@ -160,7 +160,7 @@ static const struct worksheet *choose_sheet(struct sheet_rows *t)
 		refuse_sheets(t, "several_sheets", "several of its sheets could be meant");
 	else
 		return sheet_named(t, t->layout->choice[0]);
-	return NULL;
+	return nullptr;
 }
 
 /* ---- totals and hidden rows ---- */
@@ -343,7 +343,7 @@ static struct str put_row(struct sheet_rows *t, const struct sheet_row *row,
 	bool is_whole = true;
 
 	buf_clear(out);
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	for (int i = 0; i < t->layout->n_column; i++) {
 		const struct csv_column *column = &t->layout->column[i];
 		struct cell cell = row->cell[i];
@@ -352,14 +352,14 @@ static struct str put_row(struct sheet_rows *t, const struct sheet_row *row,
 		    (cell.type == CELL_EMPTY && t->options->omits_empty_cells))
 			continue;
 		if (ids_are_unformatted && column->use.is_id)
-			cell.format = NULL;
+			cell.format = nullptr;
 		buf_clear(&t->cell);
 		cell_put(&cell, column->use, &t->cell);
 		is_whole &= !t->cell.full;
 		json_put_pair(&o, column->name, buf_view(&t->cell));
 	}
 	json_close(&o, '}');
-	return is_whole && !out->full ? buf_view(out) : str_c(NULL);
+	return is_whole && !out->full ? buf_view(out) : str_c(nullptr);
 }
 
 static bool has_formatted_id(const struct sheet_rows *t, const struct sheet_row *row)
@@ -387,7 +387,7 @@ static struct str put_shown_dates(struct sheet_rows *t, const struct sheet_row *
 		cell_put(&row->cell[i], as_displayed, &t->shown);
 		buf_putc(&t->shown, '\0');
 	}
-	return t->shown.full ? str_c(NULL) : buf_view(&t->shown);
+	return t->shown.full ? str_c(nullptr) : buf_view(&t->shown);
 }
 
 bool sheet_rows_next(struct sheet_rows *t, struct file_row *out)
@@ -400,7 +400,7 @@ bool sheet_rows_next(struct sheet_rows *t, struct file_row *out)
 	out->no = row.no;
 	out->is_hidden = row.is_hidden && t->options->hidden_rows == HIDDEN_ROWS_SKIP;
 	out->shown = put_shown_dates(t, &row);
-	out->text = t->shown.full ? str_c(NULL) : put_row(t, &row, false, &t->text);
+	out->text = t->shown.full ? str_c(nullptr) : put_row(t, &row, false, &t->text);
 	if (has_formatted_id(t, &row))
 		out->unformatted = put_row(t, &row, true, &t->unformatted);
 	return true;

@@ -48,7 +48,7 @@ static bool is_among(struct str word, const char *const *list)
 
 static const char *const total_words[] = {
 	"total",    "totals",	      "subtotal", "summe", "gesamt", "gesamtsumme", "zwischensumme",
-	"ergebnis", "gesamtergebnis", "合計",	  "小計",  "総計",   "集計",	    NULL};
+	"ergebnis", "gesamtergebnis", "合計",	  "小計",  "総計",   "集計",	    nullptr};
 
 bool is_total_label(struct str cell)
 {
@@ -57,23 +57,23 @@ bool is_total_label(struct str cell)
 	while (n < cell.n && cell.p[n] != ' ' && cell.p[n] != ':')
 		n++;
 	cell.n = n;
-	return is_among(cell, total_words) || is_among(cell, (const char *const[]){"grand", NULL});
+	return is_among(cell, total_words) || is_among(cell, (const char *const[]){"grand", nullptr});
 }
 
 struct cell_label cell_label(struct str cell)
 {
 	static const char *const sums[] = {"sum",   "sub-total",    "sous-total",
-					   "somme", "teilergebnis", NULL};
+					   "somme", "teilergebnis", nullptr};
 	static const char *const averages[] = {"average",      "averages",   "avg",	"mean",
 					       "durchschnitt", "mittelwert", "moyenne", "promedio",
-					       "平均",	       NULL};
+					       "平均",	       nullptr};
 	struct cell_label label = {.is_plain = true};
 
 	for (size_t at = 0, n; cell.n <= LABEL_BYTES_MAX && at < cell.n; at += n + 1) {
 		n = MIN(strcspn(cell.p + at, " :.()"), cell.n - at);
 		const struct str word = {cell.p + at, n};
 
-		if (!n || is_among(word, (const char *const[]){"grand", "overall", NULL}))
+		if (!n || is_among(word, (const char *const[]){"grand", "overall", nullptr}))
 			continue;
 		const bool is_average = is_among(word, averages);
 
@@ -95,10 +95,10 @@ static bool is_figure(struct str word)
 
 bool is_footer(struct str cells)
 {
-	static const char *const count_words[] = {"rows", "records", "count", "sum", NULL};
+	static const char *const count_words[] = {"rows", "records", "count", "sum", nullptr};
 	static const char *const other_words[] = {
 		"grand",   "number", "of",	"row",	    "record",	 "lines",  "items",   "due",
-		"balance", "amount", "entries", "invoices", "customers", "orders", "général", NULL};
+		"balance", "amount", "entries", "invoices", "customers", "orders", "général", nullptr};
 	bool has_label = false;
 
 	while (cells.n) {
@@ -196,7 +196,7 @@ static void read_cell(struct totals *t, struct str name, struct str cell, struct
 {
 	const struct str trimmed = text_trim(cell);
 	const double figure = figure_in(cell);
-	const struct column_sum *column = figure != 0 ? column_named(t, name) : NULL;
+	const struct column_sum *column = figure != 0 ? column_named(t, name) : nullptr;
 
 	row->has_value |= cell.n > 0;
 	if (is_total_label(trimmed) && str_has(trimmed, " "))

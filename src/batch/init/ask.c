@@ -20,12 +20,12 @@ const char *next_option(const struct dialogue *d, const char *option, int *at)
 	while (*at < d->n_option)
 		if (strcmp(d->option[(*at)++].key, option) == 0)
 			return d->option[*at - 1].value;
-	return NULL;
+	return nullptr;
 }
 
 const char *last_option(const struct dialogue *d, const char *option)
 {
-	const char *last = NULL, *next;
+	const char *last = nullptr, *next;
 
 	for (int at = 0; (next = next_option(d, option, &at));)
 		last = next;
@@ -65,7 +65,7 @@ static struct str read_answer(struct dialogue *d, const struct question *questio
 	const char *kind = last_option(d, "kind");
 	const bool is_email = !kind || answer_is(str_c(kind), "emails");
 	const char *const needed[] = {"task",	 "id",	     is_email ? "to" : "sources",
-				      "columns", "language", NULL};
+				      "columns", "language", nullptr};
 	struct buf others = BUF(ANSWER_BYTES_MAX);
 
 	for (const char *const *option = needed; *option; option++)
@@ -143,7 +143,7 @@ void ask_reject(struct dialogue *d, const struct question *question, const char 
 
 	if (!d->is_interactive || last_option(d, question->option))
 		context_fail(d->ctx, EXIT_USAGE, "--%s: %s", question->option, text);
-	last_answer(d, question)->value = NULL;
+	last_answer(d, question)->value = nullptr;
 	printf("  Try again: %s.\n", text);
 }
 
@@ -192,7 +192,7 @@ static bool choose_sources(struct table *table, struct str heading)
 static bool choose_term(struct table *table, struct str term, enum trait trait)
 {
 	struct str to = term, from;
-	struct column *found = NULL;
+	struct column *found = nullptr;
 	int64_t first, last;
 
 	str_part(&to, "-", &from);
@@ -262,7 +262,7 @@ static const struct column *column_within(const struct table *table, struct str 
 		if (strncasecmp(c->label, name.p, name.n) == 0 &&
 		    (c->label[name.n] == '.' || c->label[name.n] == '['))
 			return c;
-	return NULL;
+	return nullptr;
 }
 
 static void reject_source(struct dialogue *d, const struct question *question, struct str name)
@@ -342,7 +342,7 @@ struct str ask_value_or_column(struct dialogue *d, const struct question *questi
 
 		if (columns_choose(d->table, answer, trait, &unknown) == 1 &&
 		    column_holds(column_with(d->table, trait), is_valid))
-			return str_c(NULL);
+			return str_c(nullptr);
 		columns_clear(d->table, trait);
 		if (is_valid(answer))
 			return answer;

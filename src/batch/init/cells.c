@@ -26,8 +26,8 @@ struct str cell_value(struct arena *a, struct value_spec spec, struct str text, 
 					      .is_json_number = is_json_number};
 	struct variable v = {0};
 
-	if (!value_read(a, &spec, text, &context, &v, NULL))
-		return str_c(NULL);
+	if (!value_read(a, &spec, text, &context, &v, nullptr))
+		return str_c(nullptr);
 	return v.exact.p ? v.exact : v.value;
 }
 
@@ -61,7 +61,7 @@ struct str column_first_match(const struct column *column, bool (*is_match)(stru
 	for (int i = 0; i < column->n_cell; i++)
 		if (is_match(column->cell[i]))
 			return column->cell[i];
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 bool column_has_any(const struct column *column, bool (*is_match)(struct str))
@@ -77,7 +77,7 @@ int find_candidates(struct table *table, bool (*is_match)(struct str))
 	columns_clear(table, CANDIDATE);
 	for (int in_list = 0; in_list <= 1 && !n; in_list++) {
 		for_columns(c, table, ANY) {
-			if ((c->list != NULL) == in_list && column_holds(c, is_match)) {
+			if ((c->list != nullptr) == in_list && column_holds(c, is_match)) {
 				c->traits |= CANDIDATE;
 				n++;
 			}

@@ -42,7 +42,7 @@ static void count_jobs(struct arena *a, struct census *census, struct found_job 
 		census->n_job++;
 		addresses_add(&addresses, job[i].addresses, false);
 	}
-	census->n_address = addresses_finish(&addresses, NULL);
+	census->n_address = addresses_finish(&addresses, nullptr);
 }
 
 struct census census_take(struct arena *a, const struct profiles *profiles, const char *path,
@@ -63,7 +63,7 @@ struct census census_take(struct arena *a, const struct profiles *profiles, cons
 	int64_t n = 0;
 
 	/* Only the first job outlives its row. */
-	while (n < n_max && (got = jobfile_next(file, n ? NULL : a, &line)) != JOBFILE_END) {
+	while (n < n_max && (got = jobfile_next(file, n ? nullptr : a, &line)) != JOBFILE_END) {
 		if (got == JOBFILE_JOB) {
 			const struct job *job = &line.job->job;
 

@@ -11,7 +11,7 @@ struct column *column_from(const struct table *table, struct column *first, unsi
 	for (struct column *c = first; c < table->column + table->n_column; c++)
 		if (c->traits & traits)
 			return c;
-	return NULL;
+	return nullptr;
 }
 
 struct column *column_with(const struct table *table, unsigned traits)

@@ -187,7 +187,7 @@ static void show_likely(struct dialogue *d)
 /* Values may have commas and spaces, so the longest one that *rest begins with is cut off. */
 static struct tally *next_choice(struct column *c, struct str *rest)
 {
-	struct tally *found = NULL;
+	struct tally *found = nullptr;
 
 	for (struct tally *choice = c->choice; choice < c->choice + c->n_choice; choice++) {
 		const size_t n = choice->text.n;
@@ -287,7 +287,7 @@ static void ask_choices(struct dialogue *d, struct column *c)
 	const struct str text =
 		arena_printf(d->a, "%s: %s\n  Keep which?", c->label, choices_of(d->a, c));
 	const struct question question = {keep_option.option, text.p,
-					  .proposal = c->division == BY_SIGN ? "positive" : NULL};
+					  .proposal = c->division == BY_SIGN ? "positive" : nullptr};
 
 	while (!accept_choices(d, &question, c, ask(d, &question)))
 		continue;
@@ -372,7 +372,7 @@ static void ask_conditions(struct dialogue *d)
 					     d->plan->is_email ? "an email" : "a document");
 	const struct question question = {keep_option.option, text.p,
 					  .proposal =
-						  column_with(d->table, CANDIDATE) ? NULL : "none"};
+						  column_with(d->table, CANDIDATE) ? nullptr : "none"};
 
 	columns_clear(d->table, KEEPS_ALL | OPTS_OUT);
 	do
@@ -458,7 +458,7 @@ static void warn_of_dates(const struct plan *plan, struct terminal *term)
 void filter_warn(struct plan *plan, struct terminal *term)
 {
 	const bool are_several = has_several_amounts(plan);
-	const struct column *shown = NULL;
+	const struct column *shown = nullptr;
 	bool tests_amount = false, tests_sign = false, has_warned = false;
 
 	warn_of_dates(plan, term);

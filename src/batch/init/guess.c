@@ -27,7 +27,7 @@ static const char *const name_words[] = {
 	"account", "billing",  "shipping", "display",	"member",    "patient",
 	"guest",   "first",    "last",	   "full",	"firstname", "lastname",
 	"surname", "vorname",  "nachname", "kunde",	"nombre",    "apellido",
-	"cliente", "nom",      "prénom",   "氏名",	NULL};
+	"cliente", "nom",      "prénom",   "氏名",	nullptr};
 /* These are recognized in a column's name, or by their signs in its cells. */
 static const char currencies[] = "USD EUR GBP JPY CNY CHF CAD AUD INR BRL PLN KRW SEK NOK DKK";
 
@@ -48,13 +48,13 @@ struct str column_misfit(const struct column *column)
 	const enum variable_type type = column->spec.type;
 
 	if (type != VARIABLE_NAME && type != VARIABLE_EMAIL && type != VARIABLE_URL)
-		return str_c(NULL);
+		return str_c(nullptr);
 	for (const struct str *cell = column->cell; cell < column->cell + column->n_cell; cell++)
 		if (!cell_is_valid(column->spec, *cell, false) ||
 		    (type == VARIABLE_NAME &&
 		     (long_number_in_name(*cell) || link_occurs_in(*cell))))
 			return *cell;
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 bool holds_addresses(struct str text)
@@ -131,7 +131,7 @@ static void find_currency(struct arena *a, struct column *column, int n_number)
 		    count_either(column, spec) <= (is_named ? 0 : n_number))
 			continue;
 		column->traits |= MONEY;
-		column->spec.currency = is_named || !n_possible++ ? code : str_c(NULL);
+		column->spec.currency = is_named || !n_possible++ ? code : str_c(nullptr);
 		if (is_named)
 			return;
 	}
@@ -144,7 +144,7 @@ bool is_called_percent(const struct column *column)
 
 static bool is_two_or_more(struct str text)
 {
-	return strtol(text.p, NULL, 10) >= 2;
+	return strtol(text.p, nullptr, 10) >= 2;
 }
 
 /* As a number, the PIN 0482 of a later file would lose its first zero, and 9.30 its last. */
@@ -335,9 +335,9 @@ struct column without_type(struct column column)
 	column.traits &= ~(MONEY | NUMERIC | NEEDS_CURRENCY | CURRENCY | EITHER_MARK |
 			   EITHER_ORDER | HAS_CLOCK | SHOWS_CLOCK | ZONE | MAY_BE_CODE);
 	column.spec = (struct value_spec){0};
-	column.format[0] = column.format[1] = column.warnings = str_c(NULL);
-	column.best_fit = NULL;
-	column.reference = NULL;
+	column.format[0] = column.format[1] = column.warnings = str_c(nullptr);
+	column.best_fit = nullptr;
+	column.reference = nullptr;
 	return column;
 }
 
@@ -364,7 +364,7 @@ static bool is_decimal(struct str text)
 	struct arena *scratch = arena_new();
 	const bool result =
 		str_has_any(text, ".,") &&
-		value_read_number(scratch, NULL, text, &(struct value_context){0}, NULL).p;
+		value_read_number(scratch, nullptr, text, &(struct value_context){0}, nullptr).p;
 
 	arena_free(scratch);
 	return result;
@@ -405,7 +405,7 @@ struct str column_obstacle(struct arena *a, const struct column *column)
 	trial.best_fit = &fit;
 	if (column->spec.type == VARIABLE_STRING && !(column->traits & RETYPED))
 		propose_type(a, &trial);
-	return 2 * fit.n_valid > column->n_cell ? fit.misfit : str_c(NULL);
+	return 2 * fit.n_valid > column->n_cell ? fit.misfit : str_c(nullptr);
 }
 
 /* Nobody was asked about a column that the model does not see, or that is not taken for numbers. */

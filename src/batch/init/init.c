@@ -98,7 +98,7 @@ static void read_file(struct dialogue *d)
 	const char *encoding = last_option(d, "encoding");
 
 	d->table->sheet = str_c(last_option(d, "sheet"));
-	d->table->encoding = str_c(encoding && decode_supports(encoding) ? encoding : NULL);
+	d->table->encoding = str_c(encoding && decode_supports(encoding) ? encoding : nullptr);
 	const bool is_read = survey_columns(d->ctx, d->table);
 
 	if (d->table->is_workbook)
@@ -151,7 +151,7 @@ static void ask_header(struct dialogue *d)
 static const char *only_column(struct dialogue *d, bool (*is_valid)(struct str))
 {
 	return find_candidates(d->table, is_valid) == 1 ? columns_numbered(d->table, CANDIDATE)
-							: NULL;
+							: nullptr;
 }
 
 static void ask_task(struct dialogue *d)
@@ -264,10 +264,10 @@ static struct str signature_of(struct arena *a, struct str text)
 	int32_t c;
 
 	if (!text_is_utf8(text) || str_has(text, "{{"))
-		return str_c(NULL);
+		return str_c(nullptr);
 	for (size_t at = 0; (c = text_next(text, &at)) >= 0;)
 		if (c != '\n' && (text_is_control(c) || text_is_among(c, "\u2028\u2029\uFEFF")))
-			return str_c(NULL);
+			return str_c(nullptr);
 	for (struct str line; str_part(&text, "\\n", &line);)
 		buf_printf(&out, "%s%.*s", out.n ? "\n" : "", STR_ARG(line));
 	return arena_take(a, &out);
@@ -427,7 +427,7 @@ static void ask_repeats(struct dialogue *d)
 	for_columns(c, d->table, LISTED)
 		c->traits |= ID;
 	survey_jobs(d->ctx, d->table);
-	const bool has_repeats = d->table->repeated_id != NULL;
+	const bool has_repeats = d->table->repeated_id != nullptr;
 
 	for_columns(c, d->table, LISTED)
 		c->traits &= ~ID;
@@ -470,7 +470,7 @@ static bool is_language(struct str text)
 /* "DE" and "CA" are more likely countries, "Ms" and "Dan" people, and "no" an answer. */
 static bool is_surely_language(struct str text)
 {
-	static const char *const words[] = {"no", "mr", "ms", NULL};
+	static const char *const words[] = {"no", "mr", "ms", nullptr};
 
 	return is_language(text) && !str_only(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") &&
 	       (text.n > strlen("Dan") || !text_is_upper(text.p[0])) && str_among(text, words) < 0;
@@ -481,7 +481,7 @@ static void ask_language(struct dialogue *d)
 {
 	const struct question question = {
 		"language", .text = "In which language? Name one, such as en-US, or a column.",
-		last_option(d, "language") ? NULL : only_column(d, is_surely_language)};
+		last_option(d, "language") ? nullptr : only_column(d, is_surely_language)};
 	const struct question fallback = {"default-language",
 					  .text = "And in rows that have no language?"};
 

@@ -26,7 +26,7 @@ static bool has_name_parts(const struct column *column)
 /* Of a customer and an account manager, the recipient is the one whom the address repeats. */
 void letter_find_name(struct plan *plan)
 {
-	struct column *best = NULL;
+	struct column *best = nullptr;
 
 	columns_clear(plan->table, ADDRESSEE);
 	for_columns(c, plan->table, plan->is_email ? VISIBLE : 0) {
@@ -61,7 +61,7 @@ static void put_lines(struct buf *out, const char *prefix, struct str text)
 void letter_put_rules(const struct plan *plan, struct buf *out)
 {
 	bool has_amount = false; /* without one, the rule could make a model invent a payment */
-	const char *check = column_with(plan->table, ADDRESSEE) ? "the check `recipient`" : NULL;
+	const char *check = column_with(plan->table, ADDRESSEE) ? "the check `recipient`" : nullptr;
 
 	for_columns(c, plan->table, ADDRESSEE)
 		check = c->traits & REQUIRED ? "the name from `must_include`" : check;

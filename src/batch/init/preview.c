@@ -91,7 +91,7 @@ static const char *describe(struct arena *a, const struct column *c, const struc
 		type = variable_type_names[VARIABLE_EMAIL];
 		buf_puts(&values, "(private, so not sent)");
 	}
-	for (const struct variable *v = NULL; (v = job_spec_next_leaf(job, name, v));)
+	for (const struct variable *v = nullptr; (v = job_spec_next_leaf(job, name, v));)
 		buf_printf(&values, "%s%.*s", values.n ? " | " : "", STR_ARG(v->value));
 	const struct str text = text_normalize(a, arena_take(a, &values));
 

@@ -51,7 +51,7 @@ static bool exists(const char *path)
 static bool is_reserved(struct arena *a, const char *path)
 {
 	static const char *const parts[] = {"build", "config", "include", "scripts",
-					    "sql",   "src",    "tests",	  NULL};
+					    "sql",   "src",    "tests",	  nullptr};
 	const char *data = settings_data_directory(a), *top = "";
 	struct str rest = str_c(path + 1), name;
 
@@ -130,7 +130,7 @@ static bool has_key(const struct settings *settings, const struct model *model)
 static const struct model *choose_model(struct context *ctx, const char *prefix)
 {
 	const struct settings *settings = &ctx->settings;
-	const struct model *first = NULL;
+	const struct model *first = nullptr;
 
 	if (!settings->n_model)
 		context_fail(ctx, EXIT_CONFIG,
@@ -200,7 +200,7 @@ static void write_files(const struct project *project, struct str profile, struc
 			(void)rmdir(project->profiles_path);
 		context_fail(project->ctx, EXIT_IO, "%s", err.text);
 	}
-	sigprocmask(SIG_SETMASK, &before, NULL);
+	sigprocmask(SIG_SETMASK, &before, nullptr);
 }
 
 static const char *write_project(struct project *project)
@@ -211,11 +211,11 @@ static const char *write_project(struct project *project)
 
 	if (!project->is_new) {
 		write_files(project, starter_profile(project->plan, generator->name, critic->name),
-			    str_c(NULL));
+			    str_c(nullptr));
 		return "";
 	}
 	/* The file is read again, because overrides from the environment must not be copied. */
-	struct diagnostics errors = {.report = NULL};
+	struct diagnostics errors = {.report = nullptr};
 	const struct node *shipped = settings_read_yaml(ctx->a, ctx->settings.path, &errors);
 	const char *note = explain_choice(project, generator);
 
@@ -229,7 +229,7 @@ static const char *write_project(struct project *project)
 		context_fail(ctx, EXIT_CONFIG, "%s", errors.first.text);
 	write_files(project, starter_profile(project->plan, str_c(drafting), str_c(critiquing)),
 		    starter_settings(project->plan, shipped, generator, critic));
-	if (!settings_read(ctx->a, NULL, project->flag, project->n_flag, &ctx->settings, &errors))
+	if (!settings_read(ctx->a, nullptr, project->flag, project->n_flag, &ctx->settings, &errors))
 		context_fail(ctx, EXIT_CONFIG,
 			     "wrote " SETTINGS_PROJECT " and %s; now fix this: %s",
 			     project->profile_path, errors.first.text);

@@ -108,7 +108,7 @@ static struct str find_or_ask(struct dialogue *d, struct question question, enum
 
 	if (n == 1 && !last_option(d, question.option)) {
 		column_with(d->table, CANDIDATE)->traits |= trait;
-		return str_c(NULL);
+		return str_c(nullptr);
 	}
 	if (n > 1)
 		question.text = arena_printf(d->a, "%s The file has %s.", question.text,
@@ -124,7 +124,7 @@ static bool is_currency(struct str text)
 	const char *key;
 
 	return value_spec_validate(&(struct value_spec){.type = VARIABLE_MONEY, .currency = text},
-				   &key, NULL);
+				   &key, nullptr);
 }
 
 /* Returns a number in either format without its sign, or the absent string. */
@@ -152,7 +152,7 @@ static bool may_be_fractions(struct arena *a, const struct column *c)
 
 		if (number.p && value_is_less(STR_OF("1"), number))
 			return false;
-		n += number.p != NULL;
+		n += number.p != nullptr;
 	}
 	return 2 * n > c->n_cell;
 }
@@ -192,7 +192,7 @@ static void ask_currency(struct dialogue *d)
 		const struct str code =
 			find_or_ask(d, question, CURRENCY, is_currency, "a code such as USD");
 
-		misfit = NULL;
+		misfit = nullptr;
 		for_columns(c, d->table, NEEDS_CURRENCY) {
 			c->spec.currency = code;
 			c->reference = column_with(d->table, CURRENCY);
@@ -382,7 +382,7 @@ static void ask_zones(struct dialogue *d)
 static void warn_of_dates(struct dialogue *d, struct column *c, bool wants_times)
 {
 	struct arena *a = d->a;
-	const long this_year = strtol(job_day(a, clock_unix_ms(), "UTC").p, NULL, 10);
+	const long this_year = strtol(job_day(a, clock_unix_ms(), "UTC").p, nullptr, 10);
 	const struct str advice = arena_printf(a,
 					       ".\nTo keep the cells as written, make it a "
 					       "string (--type %d=string)",
@@ -395,7 +395,7 @@ static void warn_of_dates(struct dialogue *d, struct column *c, bool wants_times
 		if (day.p && !str_has(c->cell[i], ":"))
 			timeless = c->cell[i];
 		if (day.p && !str_only(c->cell[i], "0123456789.,") &&
-		    strtol(day.p, NULL, 10) > this_year + YEARS_AHEAD_MAX &&
+		    strtol(day.p, nullptr, 10) > this_year + YEARS_AHEAD_MAX &&
 		    str_find(c->cell[i], str_cut(day, strlen("2055")), 0) < 0)
 			distant = c->cell[i];
 	}

@@ -13,7 +13,7 @@ static bool needs_escape(int32_t c)
 
 const char *scalar(struct arena *a, struct str text)
 {
-	static const char *const keywords[] = {"null", "true", "false", NULL};
+	static const char *const keywords[] = {"null", "true", "false", nullptr};
 	struct buf quoted = BUF(6 * text.n + 2);
 	bool is_plain = text.n && !str_ends(text, STR_OF(" ")) &&
 			str_among(text_lower(a, text), keywords) < 0;

@@ -69,7 +69,7 @@ static bool is_taken(const struct plan *plan, struct str name, const struct colu
 {
 	static const char *const reserved[] = {
 		"id",	  "profile",	  "task",  "language", "stakes", "not_after", "batch",
-		"tenant", "data_subject", "draft", "subject",  "body",	 "text",      NULL};
+		"tenant", "data_subject", "draft", "subject",  "body",	 "text",      nullptr};
 
 	for_columns(c, plan->table, ANY) {
 		const bool is_rival = member ? are_in_one_list(c, member) : true;
@@ -125,14 +125,14 @@ static void keep_names(struct plan *plan)
 {
 	for_columns(c, plan->table, VISIBLE | RECIPIENT) {
 		c->name = is_member(c) ? c->path : message_key(plan, c);
-		c->list_name = is_member(c) ? message_key(plan, c) : str_c(NULL);
+		c->list_name = is_member(c) ? message_key(plan, c) : str_c(nullptr);
 	}
 }
 
 static void name_variables(struct plan *plan)
 {
 	for_columns(c, plan->table, ANY)
-		c->name = c->list_name = str_c(NULL);
+		c->name = c->list_name = str_c(nullptr);
 	if (reads_messages(plan)) {
 		keep_names(plan);
 		return;
@@ -142,14 +142,14 @@ static void name_variables(struct plan *plan)
 		c->name = STR_OF("email");
 	for_columns(c, plan->table, VISIBLE) {
 		if (!is_member(c)) {
-			c->name = new_name(plan, c->words, NULL);
+			c->name = new_name(plan, c->words, nullptr);
 			continue;
 		}
 		if (!c->list_name.p) {
 			const struct str list_name = new_name(
 				plan,
 				c->list ? text_snake_case(plan->a, c->list->path) : STR_OF("items"),
-				NULL);
+				nullptr);
 
 			for_columns(other, plan->table, VISIBLE)
 				if (are_in_one_list(other, c))
@@ -282,7 +282,7 @@ static void put_formula_example(const struct plan *plan, struct buf *out)
 		   "could pass in its place.\n"
 		   "  # %s: {type: date, formula: today + 5 business days}\n"
 		   "# holidays: [2027-01-01]  # not business days\n",
-		   new_name(plan, STR_OF("deadline"), NULL).p);
+		   new_name(plan, STR_OF("deadline"), nullptr).p);
 }
 
 static void put_variables(const struct plan *plan, struct buf *out)
@@ -504,7 +504,7 @@ struct str starter_profile(struct plan *plan, struct str generator, struct str c
 			   joined(plan, REQUIRED, variable_name));
 	if (has_formula_example(plan))
 		buf_printf(&out, "  # - {name: computed, type: must_include, variables: [%s]}\n",
-			   new_name(plan, STR_OF("deadline"), NULL).p);
+			   new_name(plan, STR_OF("deadline"), nullptr).p);
 	put_name_check(plan, &out);
 	buf_printf(&out,
 		   "  - {type: grounding%s}  # every figure must follow from the data\n"
@@ -548,7 +548,7 @@ static void put_node(struct arena *a, struct buf *out, const struct node *node)
 static void put_entry(struct arena *a, struct buf *out, const char *name, const struct node *entry)
 {
 	buf_printf(out, "  %s:\n", name);
-	for (const struct node *key = entry ? entry->child : NULL; key; key = key->next) {
+	for (const struct node *key = entry ? entry->child : nullptr; key; key = key->next) {
 		buf_printf(out, "    %s:", key->key.p);
 		if (key->kind != NODE_LIST) {
 			buf_putc(out, ' ');

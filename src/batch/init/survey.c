@@ -53,7 +53,7 @@ static struct column *find_column(struct pass *pass, struct list *list, struct s
 		}
 	}
 	if (table->n_column == COLUMNS_MAX || !pass->takes_samples)
-		return NULL;
+		return nullptr;
 	const struct str name = list ? arena_printf(table->a, "%s[]%s%.*s", list->path.p,
 						    path.n ? "." : "", STR_ARG(path))
 				     : path;
@@ -198,13 +198,13 @@ static void begin_pass(struct pass *pass)
 	pass->options.first_pass = &pass->table->first_pass;
 	pass->options.expected = pass->table->row_key;
 	pass->options.n_expected = pass->table->n_row_key;
-	pass->options.id = pass->table->n_row_key ? pass->table->row_key[0] : str_c(NULL);
+	pass->options.id = pass->table->n_row_key ? pass->table->row_key[0] : str_c(nullptr);
 	pass->file = rowfile_open(pass->table->path, &pass->options);
 	const struct layout *layout = rowfile_layout(pass->file);
 
 	pass->column_of = arena_array(pass->table->a, struct column *, layout->n_column);
 	for (int i = 0; i < layout->n_column; i++)
-		pass->column_of[i] = find_column(pass, NULL, layout->column[i].name);
+		pass->column_of[i] = find_column(pass, nullptr, layout->column[i].name);
 }
 
 static void end_pass(struct pass *pass)
@@ -217,13 +217,13 @@ static void end_pass(struct pass *pass)
 static bool next_row(struct pass *pass)
 {
 	static const char *const questions[] = {"wrong_encoding", "several_sheets", "no_such_sheet",
-						"hidden_rows", NULL};
+						"hidden_rows", nullptr};
 	struct table *table = pass->table;
 	struct file_row row;
 	enum row_result result;
 
 	while ((result = rowfile_next(pass->file, &row)) == ROW_READ || result == ROW_INVALID) {
-		struct json *object = NULL;
+		struct json *object = nullptr;
 
 		if (row.is_hidden)
 			continue;
@@ -235,11 +235,11 @@ static bool next_row(struct pass *pass)
 		arena_free(pass->scratch);
 		pass->scratch = arena_new();
 		for_columns(c, table, ANY)
-			c->current = str_c(NULL);
+			c->current = str_c(nullptr);
 		if (row.cells.p)
 			read_cells(pass, row.cells);
 		else if (json_kind(object) == JSON_OBJECT)
-			read_value(pass, NULL, STR_OF(""), object);
+			read_value(pass, nullptr, STR_OF(""), object);
 		json_free(object);
 		return true;
 	}
@@ -308,7 +308,7 @@ bool survey_columns(struct context *ctx, struct table *table)
 	note_workbook(table, layout);
 	for (table->n_row = 0; next_row(&pass);)
 		table->n_row++;
-	table->summary_rows = layout->n_summary ? printable(table->a, layout->summary_rows) : NULL;
+	table->summary_rows = layout->n_summary ? printable(table->a, layout->summary_rows) : nullptr;
 	end_pass(&pass);
 	find_na_codes(table);
 	if (!pass.needs_answer && !table->n_row && table->n_hidden)
@@ -524,7 +524,7 @@ void survey_jobs(struct context *ctx, struct table *table)
 	const size_t n_pass = 1 + n_slot * (sizeof(uint64_t) + values_bytes) / GROUPS_BYTES_MAX;
 
 	table->n_id = table->n_job_row = table->n_continuation_row = 0;
-	table->repeated_id = NULL;
+	table->repeated_id = nullptr;
 	columns_clear(table, VARIES);
 	for_columns(c, table, ANY) {
 		c->n_row_gap = c->n_job_gap = 0;

@@ -21,7 +21,7 @@ static enum status read_rerun(struct arena *a, struct chunk *c, const char *no,
 			      struct rerun_status *out, struct err *err)
 {
 	static const char *const states[] = {"advancing",  "waiting",  "blocked", "finished",
-					     "superseded", "canceled", NULL};
+					     "superseded", "canceled", nullptr};
 	struct json *row;
 	const enum status status = query_json(c->client->pg, SQL(rerun_read), &no, 1, &row, err);
 
@@ -61,7 +61,7 @@ static const char *counts_json(struct arena *a, const int64_t *count)
 	struct buf text = BUF(JSON_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	for (int i = 0; i < N_RERUN_COUNTS; i++)
 		json_put_int(&o, rerun_count_names[i], count[i]);
 	json_close(&o, '}');
@@ -81,8 +81,8 @@ static enum status replace_jobs(struct arena *a, struct chunk *c, const char *no
 	c->is_released = str_is(pg_text(locked, 0, HOLD), "released");
 	c->revisions = (struct json_out){.buf = &revisions};
 	c->deferred = (struct json_out){.buf = &deferred};
-	json_open(&c->revisions, NULL, '[');
-	json_open(&c->deferred, NULL, '[');
+	json_open(&c->revisions, nullptr, '[');
+	json_open(&c->deferred, nullptr, '[');
 	const bool has_versions = profiles_at(c->profiles, 0); /* from an earlier chunk */
 	enum status status = has_versions ? ST_OK : load_versions(c, no, err);
 
@@ -94,14 +94,14 @@ static enum status replace_jobs(struct arena *a, struct chunk *c, const char *no
 		status = pg_query(pg, c->names_source ? SQL(rerun_outputs) : SQL(rerun_jobs),
 				  QUERY_PARAMS(buf_view(&revisions).p,
 					       arena_int(a, program_schema.version).p),
-				  NULL, err);
+				  nullptr, err);
 	if (status == ST_OK)
 		status = pg_query(pg, SQL(rerun_end_chunk),
 				  QUERY_PARAMS(no, pg_text(locked, 0, IS_LAST).p,
 					       buf_view(&deferred).p,
 					       counts_json(a, c->forecast.count),
 					       c->client->goes_on ? "true" : "false"),
-				  NULL, err);
+				  nullptr, err);
 	buf_release(&revisions);
 	buf_release(&deferred);
 	return status;
@@ -113,7 +113,7 @@ enum status rerun_advance(const struct rerun_client *client, struct profiles *ve
 	struct arena *a = arena_new();
 	const char *no = arena_int(a, rerun_no).p;
 	struct chunk chunk = {.client = client, .profiles = versions, .rerun_no = rerun_no};
-	struct pg_rows *locked = NULL;
+	struct pg_rows *locked = nullptr;
 	enum status status = pg_script(client->pg, SQL(begin), err);
 
 	if (status == ST_OK)
@@ -129,6 +129,6 @@ enum status rerun_advance(const struct rerun_client *client, struct profiles *ve
 	pg_rows_free(locked);
 	arena_free(a);
 	if (status == ST_OK && out->state == RERUN_ADVANCING)
-		poll(NULL, 0, GAP_MS);
+		poll(nullptr, 0, GAP_MS);
 	return status;
 }

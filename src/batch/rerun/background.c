@@ -11,7 +11,7 @@
 static enum status claim(struct pg *pg, int64_t *rerun_no, struct err *err)
 {
 	struct pg_rows *rows;
-	const enum status status = pg_query(pg, SQL(rerun_claim), NULL, 0, &rows, err);
+	const enum status status = pg_query(pg, SQL(rerun_claim), nullptr, 0, &rows, err);
 
 	*rerun_no = pg_n(rows) && pg_text(rows, 0, 0).p ? pg_int(rows, 0, 0) : 0;
 	pg_rows_free(rows);
@@ -35,7 +35,7 @@ void rerun_advance_due(const struct settings *settings, const char *session,
 
 	if (status == ST_OK) {
 		pg_omit_error_details(client.pg);
-		pg_limit_waits(client.pg, is_overdue, NULL);
+		pg_limit_waits(client.pg, is_overdue, nullptr);
 		status = pg_script(client.pg, SQL(rerun_worker_session), &err);
 	}
 	while (status == ST_OK && !*must_stop) {

@@ -28,7 +28,7 @@ void rerun_put_revision(struct arena *a, struct json_out *o, int64_t old_no,
 	uint8_t meaning[SHA_BYTES];
 
 	meaning_sha(row->payload, row->formatted_values, meaning);
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_str(o, "meaning_sha", arena_hex(a, meaning, SHA_BYTES));
 	json_put_int(o, "old_no", old_no);
 	json_put_raw(o, "job", str_c(job_row_json(a, row)));
@@ -42,9 +42,9 @@ static struct str next_message(const struct chunk *c, struct arena *a, const str
 {
 	const struct job_row *old = &t->old;
 	static const char *const keys[] = {"revision", "id",	    "source",
-					   "replaces", KEPT_MEMBER, NULL};
+					   "replaces", KEPT_MEMBER, nullptr};
 	const struct str values[] = {arena_int(a, t->next_revision), json_quote(a, old->id),
-				     json_quote(a, old->source), str_c(NULL), str_c(NULL)};
+				     json_quote(a, old->source), str_c(nullptr), str_c(nullptr)};
 
 	const struct str message = message_with_members(a, old->payload, keys, values);
 
@@ -52,7 +52,7 @@ static struct str next_message(const struct chunk *c, struct arena *a, const str
 		return message;
 	/* The old batch, its hold and the deadline have ended with the release. */
 	return message_with_members(a, message,
-				    (const char *const[]){"batch", "hold", "not_after", NULL},
+				    (const char *const[]){"batch", "hold", "not_after", nullptr},
 				    (const struct str[]){json_quote(a, c->batch), {0}, {0}});
 }
 
@@ -60,8 +60,8 @@ static struct str next_message(const struct chunk *c, struct arena *a, const str
 static bool reread_job(const struct chunk *c, struct arena *a, const struct target *t,
 		       struct job_line *line, struct err *why)
 {
-	if (!job_line_reread(a, c->profiles, &t->old, str_c(NULL), next_message(c, a, t),
-			     str_c(NULL), line, why))
+	if (!job_line_reread(a, c->profiles, &t->old, str_c(nullptr), next_message(c, a, t),
+			     str_c(nullptr), line, why))
 		return false;
 	if (c->names_source)
 		return line->profile->once_per == ONCE_PER_CHANGE ||
@@ -130,7 +130,7 @@ static void plan_job(struct chunk *c, struct arena *a, const struct target *t)
 		return;
 	if (str_is(t->state, "deferred")) {
 		if (c->next_no)
-			json_put_int(&c->deferred, NULL, t->old.job_no);
+			json_put_int(&c->deferred, nullptr, t->old.job_no);
 		return;
 	}
 	if (str_is(t->state, "started") || str_is(t->state, "decided")) {
@@ -212,7 +212,7 @@ static void load_old_versions(struct chunk *c, const struct pg_rows *rows)
 		struct arena *a = arena_new();
 
 		(void)!profiles_pinned(c->profiles, query_job_row(a, rows, i).profile_sha, version,
-				       &unused, NULL);
+				       &unused, nullptr);
 		arena_free(a);
 	}
 }

@@ -14,7 +14,7 @@
 #include <sys/param.h>
 
 #define X(name) #name,
-const char *const rerun_count_names[] = {RERUN_COUNTS(X) NULL};
+const char *const rerun_count_names[] = {RERUN_COUNTS(X) nullptr};
 #undef X
 
 struct forecast forecast_begin(struct str usual_calls, int64_t count[N_RERUN_COUNTS])
@@ -52,7 +52,7 @@ struct loop_output forecast_first_step(struct arena *a, const struct job_line *l
 {
 	const struct loop_input start = {
 		.type = INPUT_started, .at_ms = clock_unix_ms(), .call_no = -1};
-	struct loop_output first = {.call = NULL};
+	struct loop_output first = {.call = nullptr};
 
 	if (!kept_has_text(&line->job))
 		return first;

@@ -95,7 +95,7 @@ static const char *request_json(struct context *ctx, struct rerun *r, struct str
 	const struct rerun_options *request = &r->options;
 	struct json_out o = {.buf = &r->text};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "batch", str_c(request->batch ? request->batch : ""));
 	json_put_str(&o, "cause", str_c(request->from_scratch ? "from_scratch" : "rerun"));
 	json_put_str(&o, "reason", str_c(request->reason));
@@ -136,7 +136,7 @@ static void forecast(struct context *ctx, struct rerun *r)
 		return;
 	struct chunk chunk = {.client = &r->client,
 			      .profiles = ctx->profiles,
-			      .request = request_json(ctx, r, str_c(NULL)),
+			      .request = request_json(ctx, r, str_c(nullptr)),
 			      .names_batch = o->batch,
 			      .names_source = o->source,
 			      .batch = STR("forecast"),
@@ -187,7 +187,7 @@ static void put_short_budget(const struct rerun *r, struct json_out *o)
 /* Says how many edits --from-scratch discards, and lets a person at a terminal decline. */
 static void warn_of_discarding(struct context *ctx, struct rerun *r)
 {
-	r->client.rejected = NULL; /* the rerun itself will report them */
+	r->client.rejected = nullptr; /* the rerun itself will report them */
 	forecast(ctx, r);
 	r->client.rejected = r->options.rejected;
 
@@ -216,7 +216,7 @@ static void store_versions(struct context *ctx, struct str name, struct json_out
 
 		if (!str_eq(profile->name, name))
 			continue;
-		json_open(versions, NULL, '{');
+		json_open(versions, nullptr, '{');
 		json_put_str(versions, "sha", arena_hex(ctx->a, profile->sha, SHA_BYTES));
 		json_put_optional(versions, "arm", arm);
 		json_put_int(versions, "share", share);
@@ -252,7 +252,7 @@ static int64_t record(struct context *ctx, struct rerun *r)
 	int64_t n_jobs = 0;
 
 	/* Each version is committed at once, because workers postpone its jobs until then. */
-	json_open(&versions, NULL, '[');
+	json_open(&versions, nullptr, '[');
 	for (int i = 0; i < pg_n(used); i++) {
 		store_versions(ctx, pg_text(used, i, 0), &versions);
 		n_jobs += pg_int(used, i, 1);
@@ -294,7 +294,7 @@ static void do_chunks(struct context *ctx, struct rerun *r, int64_t rerun_no)
 		if (status->state == RERUN_WAITING) {
 			progress_show(&ctx->progress, 0, 0,
 				      "waiting for decisions that can still be undone");
-			poll(NULL, 0, POLL_MS);
+			poll(nullptr, 0, POLL_MS);
 		} else if (status->n_examined < status->n_jobs) {
 			progress_show_count(&ctx->progress, status->n_examined, status->n_jobs,
 					    "jobs examined");
@@ -304,7 +304,7 @@ static void do_chunks(struct context *ctx, struct rerun *r, int64_t rerun_no)
 		progress_show_count(&ctx->progress, status->n_jobs, status->n_jobs,
 				    "jobs examined");
 	progress_clear(&ctx->progress);
-	ctx->consequence = NULL;
+	ctx->consequence = nullptr;
 	if (status->state == RERUN_CANCELED)
 		context_fail(ctx, EXIT_DATA, "the batch was canceled during the rerun");
 }
@@ -317,7 +317,7 @@ static struct str result_json(struct context *ctx, struct rerun *r)
 	const struct rerun_status *status = &r->status;
 	struct json_out o = {.buf = &r->text};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_optional(&o, "source", str_c(request->source));
 	if (request->batch && !request->source) {
 		const struct pg_rows *source =
@@ -363,7 +363,7 @@ static int run(struct context *ctx, void *state)
 	const struct rerun_options *o = &r->options;
 
 	check_options(ctx, o);
-	context_profiles(ctx, NULL);
+	context_profiles(ctx, nullptr);
 	context_connect(ctx);
 	ctx->activity = ACTIVITY_REPEATABLE;
 	if (o->batch && !o->is_dry_run)

@@ -32,7 +32,7 @@ enum status pending_text_read(struct arena *a, struct pg *pg, struct profiles *p
 			      const char *job_no, bool lock, struct pending_text *out,
 			      struct err *err)
 {
-	struct pg_rows *rows = NULL;
+	struct pg_rows *rows = nullptr;
 	struct str version = {0};
 	struct job_row next;
 	enum status status = pg_query(pg, SQL(rerun_pending_text),
@@ -52,7 +52,7 @@ enum status pending_text_read(struct arena *a, struct pg *pg, struct profiles *p
 		out->login = arena_str(a, pg_text(rows, 0, LOGIN));
 		if (!current->profile || !current->text.text.p ||
 		    !load_job(a, out, &current->standing, &next, &current->job))
-			current->profile = NULL;
+			current->profile = nullptr;
 	}
 	pg_rows_free(rows);
 	return status;
@@ -61,7 +61,7 @@ enum status pending_text_read(struct arena *a, struct pg *pg, struct profiles *p
 enum status pending_text_store(struct arena *a, struct pg *pg, const struct pending_text *pending,
 			       struct kept *kept, int rank, int64_t *job_no, struct err *err)
 {
-	struct pg_rows *rows = NULL;
+	struct pg_rows *rows = nullptr;
 	struct job_row row;
 	struct job job;
 	uint8_t sha[SHA_BYTES];
@@ -90,11 +90,11 @@ enum status pending_text_store(struct arena *a, struct pg *pg, const struct pend
 	struct buf revisions = BUF(REVISION_BYTES_MAX);
 	struct json_out o = {.buf = &revisions};
 
-	json_open(&o, NULL, '[');
+	json_open(&o, nullptr, '[');
 	rerun_put_revision(a, &o, pending->row.job_no, &row, sha, rank);
 	json_close(&o, ']');
 	return pg_query(
 		pg, SQL(rerun_jobs),
 		QUERY_PARAMS(arena_take(a, &revisions).p, arena_int(a, program_schema.version).p),
-		NULL, err);
+		nullptr, err);
 }

@@ -135,7 +135,7 @@ static void name_ids(struct run *run, struct counts *counts, struct item *first)
 		buf_printf(names, " and %lld more", n - ABSENT_NAMED_MAX);
 	if (run->options->absence == ABSENCE_KEEPS)
 		buf_printf(names, "; to cancel %s, %s", n == 1 ? "it" : "them",
-			   is_possible(run, NULL) ? "add --complete" : "use `draftmill withdraw`");
+			   is_possible(run, nullptr) ? "add --complete" : "use `draftmill withdraw`");
 	if (n)
 		run_log(run, "pending, but not in the input", names->p);
 }
@@ -148,7 +148,7 @@ static void add_recipients(struct run *run, struct counts *counts, const struct 
 	for (const struct item *item = first; item; item = item->next)
 		if (item_cancels(item) && item->plan.job_no != ROW_NULL &&
 		    !absent_covers(run, item->plan.job_batch))
-			json_put_int(numbers, NULL, item->plan.job_no);
+			json_put_int(numbers, nullptr, item->plan.job_no);
 	const struct pg_rows *found =
 		context_rows(run->ctx, SQL(submit_recipients), list_end(numbers));
 
@@ -168,8 +168,8 @@ static struct item *find_absent(struct items *items, const char *batch)
 		arena_str(run->arena, content_clean_id(run->arena, given.p ? given : STR_OF("")));
 	const struct pg_rows *ids =
 		context_rows(run->ctx, SQL(submit_unsettled_ids), source.p, batch,
-			     profile->campaign.p ? NULL : profile->name.p);
-	struct item *first = NULL, **end = &first;
+			     profile->campaign.p ? nullptr : profile->name.p);
+	struct item *first = nullptr, **end = &first;
 
 	for (int i = 0; i < pg_n(ids); i++) {
 		struct item item = {.row.kind = KIND_absent,
@@ -213,7 +213,7 @@ static struct item *in_corrected_batches(struct items *items, struct item *absen
 /* Moves the items of the submitted batch to the front, because only the first few are named. */
 static struct item *own_batch_first(const struct run *run, struct item *absent)
 {
-	struct item *own = NULL, **end = &own;
+	struct item *own = nullptr, **end = &own;
 
 	for (struct item **at = &absent; *at;) {
 		if (run_is_own_batch(run, (*at)->plan.job_batch)) {
@@ -233,7 +233,7 @@ void absent_add(struct items *items, struct counts *counts)
 	struct run *run = items->run;
 
 	counts->can_complete = items->is_whole && !lacks_ids(items, counts) &&
-			       !names_sources(items) && is_possible(run, NULL);
+			       !names_sources(items) && is_possible(run, nullptr);
 	/* A preview says what --complete would do, and the page of the result what was kept. */
 	const bool is_wide = run->options->absence != ABSENCE_KEEPS ||
 			     ((run->options->counts_absent || run->options->has_preview) &&
@@ -241,7 +241,7 @@ void absent_add(struct items *items, struct counts *counts)
 
 	if (!is_wide && !corrects_batch(items))
 		return;
-	struct item *first = find_absent(items, is_wide ? NULL : run->defaults.batch.p);
+	struct item *first = find_absent(items, is_wide ? nullptr : run->defaults.batch.p);
 
 	if (!has_source(run))
 		first = in_corrected_batches(items, first);
@@ -276,7 +276,7 @@ static const char *list_people(struct items *items, struct item *first,
 	for (const struct item *item = first; item; item = item->next) {
 		if (!wants(item))
 			continue;
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		list_put_key(o, "key", item->row.first_key);
 		list_put_key(o, "first_key", item_key(item));
 		json_put_optional(o, "person", str_c(item->row.person));

@@ -98,7 +98,7 @@ static void put_row(struct json_out *o, const struct chunk *chunk, int at, const
 	const struct str ids[] = {job->id, str_c(chunk->item[at]->row.unformatted_id)};
 
 	for (size_t i = 0; i < ARRAY_LEN(ids) && ids[i].p; i++) {
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_int(o, "item", at);
 		json_put_str(o, "id", ids[i]);
 		list_put_sha(o, "sha", sha);
@@ -212,7 +212,7 @@ static void find_earlier_revisions(struct accidents *all, const struct chunk *ch
 		if (item->plan.job_state <= JOB_pending || item_has_output(item) ||
 		    (item->plan.action != ACTION_write && !item->plan.needs_again))
 			continue;
-		list_put_key(keys, NULL, item_key(item));
+		list_put_key(keys, nullptr, item_key(item));
 		asked[n++] = item;
 	}
 	const struct pg_rows *rows = list_query(all->run, keys, SQL(submit_with_output));

@@ -18,7 +18,7 @@ struct ending {
 static void count_ends(struct run *run, const char *number, struct ending *ending)
 {
 	const struct profile *profile = run->profile;
-	const char *backfill = profile->once_per == ONCE_PER_CHANGE ? profile->name.p : NULL;
+	const char *backfill = profile->once_per == ONCE_PER_CHANGE ? profile->name.p : nullptr;
 	const char *batch = run->options->batch;
 
 	ending->batch = context_query(run->ctx, SQL(submit_result), batch, number, backfill);
@@ -53,7 +53,7 @@ static void put_ending(const struct ending *ending, struct json_out *o)
 
 int await_jobs(struct run *run, const char *number, const char *const *other, struct json_out *o)
 {
-	static const char *const obstacles[] = {"paused", "interrupted", "dead_letter", NULL};
+	static const char *const obstacles[] = {"paused", "interrupted", "dead_letter", nullptr};
 	struct wait wait = {.batch = run->options->batch,
 			    .goal = UNTIL_FINISHED,
 			    .obstacles = obstacles,

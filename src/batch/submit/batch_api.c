@@ -38,7 +38,7 @@ void batch_api_apply(struct arena *a, struct job_line *line)
 	if (line->job.has_batch_api)
 		return;
 	line->job.batch_api = true;
-	line->value = message_with_members(a, line->value, (const char *const[]){"batch_api", NULL},
+	line->value = message_with_members(a, line->value, (const char *const[]){"batch_api", nullptr},
 					   &STR_OF("true"));
 }
 

@@ -92,7 +92,7 @@ static int64_t count_covered(const struct need *need, double unspent)
 struct budget budget_forecast(struct run *run, const struct shares *jobs)
 {
 	struct budget b = {.jobs = jobs};
-	struct need *needs = NULL;
+	struct need *needs = nullptr;
 
 	find_limits(run, &b);
 	for (const struct share *share = jobs->first; share; share = share->next)

@@ -35,7 +35,7 @@ static struct str under_profile(struct arena *a, struct str message, struct str 
 {
 	const struct str name = json_quote(a, profile);
 
-	return message_with_members(a, message, (const char *const[]){"profile", NULL}, &name);
+	return message_with_members(a, message, (const char *const[]){"profile", nullptr}, &name);
 }
 
 /* The name of the profile is part of a job's content, but a row has not changed just because its
@@ -88,7 +88,7 @@ static bool compare_in_any_order(struct run *run, struct chunk *chunk)
 
 		if (!item->plan.is_changed)
 			continue;
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_int(o, "n", i);
 		list_put_key(o, "first_key", item_key(item));
 		json_put_bool(o, "is_grouped", item->row.is_grouped);
@@ -173,7 +173,7 @@ static void compare_emails(struct items *items, struct arena *a, struct item *co
 	for (int i = 0; i < n; i++) {
 		if (!needs_comparison(item[i]))
 			continue;
-		json_put_int(numbers, NULL, item[i]->plan.job_no);
+		json_put_int(numbers, nullptr, item[i]->plan.job_no);
 		compared[n_compared] = item[i];
 		place[n_compared++] = i;
 	}
@@ -198,7 +198,7 @@ static void compare_texts(struct items *items, struct outputs *outputs, struct c
 
 		row[i] = (struct newer_row){chunk->line[i].profile,
 					    unmarked.p ? unmarked : chunk->line[i].value,
-					    items->run->day, .is_unmarked = unmarked.p != NULL};
+					    items->run->day, .is_unmarked = unmarked.p != nullptr};
 	}
 	compare_emails(items, chunk->arena, chunk->item, row, chunk->n);
 	outputs_compare(outputs, chunk->item, row, chunk->n);

@@ -20,7 +20,7 @@ static const char *const effect_names[] = {"replaced", "canceled", "absent", "wa
 
 static void release_addresses(void *addresses)
 {
-	addresses_finish(addresses, NULL);
+	addresses_finish(addresses, nullptr);
 }
 
 struct counts *counts_new(struct run *run)
@@ -28,7 +28,7 @@ struct counts *counts_new(struct run *run)
 	struct counts *counts = arena_alloc(run->arena, sizeof(*counts));
 
 	counts->run = run;
-	counts->preview = run->options->has_preview ? preview_new(run) : NULL;
+	counts->preview = run->options->has_preview ? preview_new(run) : nullptr;
 	counts->addresses = ADDRESSES(run->arena);
 	run_own(run, &counts->addresses, release_addresses);
 	return counts;
@@ -62,7 +62,7 @@ static void put_batches(const struct counts *counts, struct json_out *o)
 {
 	json_open(o, "batches", '[');
 	for (const struct batch_effect *e = counts->batches; e; e = e->next) {
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_str(o, "batch", str_c(e->batch));
 		json_put_bool(o, "is_own", e->is_own);
 		for (int i = 0; i < N_EFFECTS; i++)

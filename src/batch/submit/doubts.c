@@ -60,7 +60,7 @@ static void put_opt_out(struct json_out *o, const struct profile *profile, const
 
 	if (job->id.p)
 		job_key(&(struct job){.source = STR(""), .id = job->id}, id_key);
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_str(o, "address", addresses);
 	json_put_str(o, "campaign", opt_out_campaign(profile, job->source));
 	list_put_key(o, "id_key", id_key);
@@ -110,7 +110,7 @@ static bool has_refusal(const struct doubts *d, const struct item *item)
 	     str_part(&rest, "\n", &address);) {
 		const struct str folded = text_fold(a, address);
 
-		is_found |= tfind(&folded, d->refusing, str_order) != NULL;
+		is_found |= tfind(&folded, d->refusing, str_order) != nullptr;
 	}
 	arena_free(a);
 	return is_found;
@@ -129,7 +129,7 @@ static struct json_out *open_doubt(struct doubts *d, const struct item *item, co
 	digest_bytes(digest, str_c(cause));
 	digest_bytes(digest, identity);
 	digest_end(digest, sha);
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	list_put_key(o, "first_key", item_key(item));
 	json_put_str(o, "cause", str_c(cause));
 	list_put_sha(o, "sha", sha);
@@ -263,7 +263,7 @@ void doubts_find_emailed_addresses(struct doubts *d)
 			if (!is_new_email_without_id(item))
 				continue;
 			asked[n++] = item;
-			json_open(o, NULL, '{');
+			json_open(o, nullptr, '{');
 			json_put_str(o, "source", str_c(item->row.source));
 			json_put_str(o, "profile", item->row.profile->name);
 			json_put_str(o, "recipients", str_c(item->row.recipients));
@@ -313,7 +313,7 @@ static const char *list_keys(struct doubts *d, bool (*wants)(const struct item *
 
 	for (const struct item *item = d->items->first; item; item = item->next)
 		if (wants(item))
-			list_put_key(keys, NULL, item_key(item));
+			list_put_key(keys, nullptr, item_key(item));
 	return list_end(keys);
 }
 
@@ -322,7 +322,7 @@ bool doubts_have_effect(const struct doubts *d)
 	for (const struct item *item = d->items->first; item; item = item->next)
 		if (item->plan.new_doubt != RAISES_NONE || answers_doubt(item))
 			return true;
-	return *d->refusing != NULL;
+	return *d->refusing != nullptr;
 }
 
 static bool ends_job(const struct item *item)
@@ -351,7 +351,7 @@ int64_t doubts_forecast(struct doubts *d)
 	const struct pg_rows *n_returned =
 		*d->refusing ? context_rows(d->run->ctx, SQL(submit_count_opted_out),
 					    list_end(d->refusals), list_keys(d, ends_job))
-			     : NULL;
+			     : nullptr;
 
 	forget_approved(d, list_end(d->rows));
 	return n_returned ? pg_int(n_returned, 0, 0) : 0;

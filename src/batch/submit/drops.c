@@ -99,7 +99,7 @@ static bool cancels_message(struct items *items)
 
 	for (const struct item *item = items->first; item; item = item->next)
 		if (item_cancels(item) && item->plan.job_no != ROW_NULL)
-			json_put_int(numbers, NULL, item->plan.job_no);
+			json_put_int(numbers, nullptr, item->plan.job_no);
 	return pg_n(list_query(items->run, numbers, SQL(submit_message_job))) > 0;
 }
 

@@ -79,7 +79,7 @@ static void examine_batch(struct finder *f, const char *batch)
 				profile->name.p, run->day.p);
 	const struct pg_rows *found =
 		context_rows(run->ctx, SQL(submit_earlier_reviews), source.p, batch,
-			     profile->campaign.p ? NULL : profile->name.p, run->day.p);
+			     profile->campaign.p ? nullptr : profile->name.p, run->day.p);
 
 	for (int i = 0; i < pg_n(found); i++)
 		match_row(f->items, source, add_review(f, found, i));
@@ -97,7 +97,7 @@ void earlier_reviews_plan(struct items *items)
 
 	if (run->profile->once_per != ONCE_PER_BATCH)
 		return;
-	items->earlier_reviews = NULL;
+	items->earlier_reviews = nullptr;
 	if (items->is_whole) /* it may have no rows, because everybody has paid */
 		examine_batch(&f, run->defaults.batch.p);
 	for (const struct item *item = items->first; item; item = item->next)

@@ -28,9 +28,9 @@ struct targets {
 static struct target *find_target(const struct targets *all, struct str batch)
 {
 	struct target *const *found =
-		batch.p ? tfind(&(struct target){.batch = batch}, all->by_batch, str_order) : NULL;
+		batch.p ? tfind(&(struct target){.batch = batch}, all->by_batch, str_order) : nullptr;
 
-	return found ? *found : NULL;
+	return found ? *found : nullptr;
 }
 
 static void add_target(struct targets *all, const char *batch, enum request request,
@@ -110,7 +110,7 @@ struct holds hold_batches(struct items *items)
 
 		target->is_held = true;
 		if (target->has_new_jobs || (items->run->options->holds && pg_n(rows) == 1)) {
-			holds.held_batch = holds.has_any ? str_c(NULL) : target->batch;
+			holds.held_batch = holds.has_any ? str_c(nullptr) : target->batch;
 			holds.has_any = true;
 		}
 	}

@@ -83,8 +83,8 @@ static void find_undone(struct items *items, const char *number, bool has_comple
 				count_undone(run, item, out);
 			} else if (changes_state(item) || opts_out(item)) {
 				asked[n++] = item;
-				list_put_key(keys, NULL, item->row.campaign_key);
-				json_put_bool(refuses, NULL, !changes_state(item));
+				list_put_key(keys, nullptr, item->row.campaign_key);
+				json_put_bool(refuses, nullptr, !changes_state(item));
 			}
 		}
 		const struct pg_rows *found =
@@ -133,7 +133,7 @@ static bool is_remembered(const struct item *item)
 
 static void put_change(struct json_out *o, const struct item *item)
 {
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	list_put_key(o, "key", item->row.campaign_key);
 	json_put_int(o, "drop_hash", item->row.drop_hash);
 	json_put_bool(o, "has_acted", changes_state(item));
@@ -157,7 +157,7 @@ static void record_respelled(const struct items *items, const struct buf *keys, 
 		mem_must(tsearch(item->row.campaign_key, present, items_compare_keys));
 	for (size_t at = 0; at < keys->n; at += UUID_BYTES)
 		if (!tfind(keys->p + at, present, items_compare_keys))
-			list_put_key(lacking, NULL, (const uint8_t *)keys->p + at);
+			list_put_key(lacking, nullptr, (const uint8_t *)keys->p + at);
 	list_query(run, lacking, SQL(submit_respelled_ids), number);
 }
 

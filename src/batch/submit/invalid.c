@@ -43,7 +43,7 @@ static void find_person(struct run *run, struct arena *a, struct str message,
 {
 	const struct profile *profile = row->id ? row->id->row.profile : run->profile;
 	struct job job;
-	const enum dead_reason unused = job_read(a, &(struct record){.value = message}, &job, NULL);
+	const enum dead_reason unused = job_read(a, &(struct record){.value = message}, &job, nullptr);
 
 	(void)unused;
 	variables_select(a, &job, profile);
@@ -59,7 +59,7 @@ void invalid_add(struct invalid_rows *all, struct arena *a, const struct jobfile
 {
 	struct run *run = all->items->run;
 	struct invalid_row *row = arena_alloc(run->arena, sizeof(*row));
-	struct item own = {.row.row_no = line->row_no, .row.id = id ? id->row.id : NULL};
+	struct item own = {.row.row_no = line->row_no, .row.id = id ? id->row.id : nullptr};
 	struct item *listed =
 		id && id->row.row_no == line->row_no && id->row.kind != KIND_valid ? id : &own;
 	const bool is_filtered = strcmp(reason, "filtered") == 0;
@@ -104,17 +104,17 @@ static struct str base_name(const struct run *run, int file)
 
 static void put_row(struct json_out *o, const struct items *items, const struct invalid_row *row)
 {
-	const struct item *id = row->id ? items_find(items, row->id->row.first_key) : NULL;
+	const struct item *id = row->id ? items_find(items, row->id->row.first_key) : nullptr;
 
 	if (id && id->row.kind == KIND_valid && strcmp(row->reason, "filtered") == 0)
 		return; /* another row speaks for the id */
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_str(o, "file", base_name(items->run, row->file));
 	json_put_int(o, "row_no", row->row_no);
 	json_put_str(o, "reason", str_c(row->reason));
 	json_put_optional(o, "code", row->code);
 	json_put_optional(o, "column_name", row->column);
-	json_put_optional(o, "id", str_c(id ? row->id->row.id : NULL));
+	json_put_optional(o, "id", str_c(id ? row->id->row.id : nullptr));
 	if (id)
 		list_put_key(o, "first_key", item_key(id));
 	if (!id || id->plan.job_state != JOB_erased)
@@ -128,8 +128,8 @@ static const char *list_files(struct run *run)
 	struct json_out *files = list_new(run, '[');
 
 	for (int i = 0; i < run->options->n_file; i++)
-		json_put_str(files, NULL, base_name(run, i));
-	return run->options->absence == ABSENCE_KEEPS ? list_end(files) : NULL;
+		json_put_str(files, nullptr, base_name(run, i));
+	return run->options->absence == ABSENCE_KEEPS ? list_end(files) : nullptr;
 }
 
 void invalid_store(const struct invalid_rows *all)
@@ -138,7 +138,7 @@ void invalid_store(const struct invalid_rows *all)
 	const char *batch = run->options->batch, *files = list_files(run);
 	const bool has_old = pg_n(context_rows(run->ctx, SQL(submit_has_invalid), batch));
 	const struct invalid_row *row = all->last;
-	const struct item *item = has_old ? all->items->first : NULL;
+	const struct item *item = has_old ? all->items->first : nullptr;
 
 	do {
 		struct json_out *rows = list_new(run, '['), *corrected = list_new(run, '[');
@@ -147,7 +147,7 @@ void invalid_store(const struct invalid_rows *all)
 			put_row(rows, all->items, row);
 		for (int n = 0; item && n < STORED_AT_ONCE; n++, item = item->next)
 			if (item->row.kind != KIND_absent)
-				list_put_key(corrected, NULL, item_key(item));
+				list_put_key(corrected, nullptr, item_key(item));
 		context_execute(run->ctx, SQL(submit_store_invalid), batch, list_end(rows),
 				list_end(corrected), files);
 		buf_release(rows->buf);

@@ -47,7 +47,7 @@ struct item *items_add(struct items *items, const struct item *item)
 	struct item *added = arena_alloc(items->run->arena, sizeof(*added));
 
 	*added = *item;
-	added->next = NULL;
+	added->next = nullptr;
 	*items->end = added;
 	items->end = &added->next;
 	struct item **node = mem_must(tsearch(added, items->by_key, items_compare_keys));
@@ -64,13 +64,13 @@ struct item *items_find(const struct items *items, const uint8_t first_key[UUID_
 {
 	struct item *const *found = tfind(first_key, items->by_key, items_compare_keys);
 
-	return found ? *found : NULL;
+	return found ? *found : nullptr;
 }
 
 const char *items_name(struct items *items, struct str name)
 {
 	if (!name.p)
-		return NULL;
+		return nullptr;
 	struct str *const *found = tfind(&name, items->names, str_order);
 
 	if (found)

@@ -28,7 +28,7 @@ static struct str date_of_serial(struct arena *a, struct str number)
 	int64_t day;
 
 	if (!str_to_int(number, 0, DAY_MAX, &day))
-		return str_c(NULL);
+		return str_c(nullptr);
 	const struct civil_time t = civil_of_wall((day - DAY_1970) * DAY_S);
 
 	return arena_printf(a, "%04d-%02d-%02d", t.year, t.month, t.day);
@@ -73,7 +73,7 @@ static void find_meanings(struct run *run, struct arena *a, struct item *const *
 	for (int i = 0; i < n; i++) {
 		if (!item[i]->row.is_id_made || !known_id_is_possible(item[i]))
 			continue;
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_int(o, "item", i);
 		json_put_str(o, "source", str_c(item[i]->row.source));
 		json_put_bool(o, "is_once_per_batch",

@@ -8,7 +8,7 @@ struct json_out *list_new(struct run *run, char bracket)
 	struct json_out *list = arena_alloc(run->arena, sizeof(*list));
 
 	list->buf = run_buf(run);
-	json_open(list, NULL, bracket);
+	json_open(list, nullptr, bracket);
 	return list;
 }
 
@@ -41,7 +41,7 @@ const struct pg_rows *list_query_params(struct run *run, struct json_out *list, 
 					const char *const *param, int n)
 {
 	const bool is_empty = list->buf->n == strlen("[]");
-	const struct pg_rows *rows = is_empty ? NULL : context_loop_params(run->ctx, sql, param, n);
+	const struct pg_rows *rows = is_empty ? nullptr : context_loop_params(run->ctx, sql, param, n);
 
 	buf_release(list->buf);
 	return rows;

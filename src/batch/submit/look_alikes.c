@@ -66,7 +66,7 @@ static bool may_look_alike(const struct item *item)
 static void put_row(struct json_out *o, int at, const struct item *item, struct str source,
 		    struct str id)
 {
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_int(o, "item", at);
 	json_put_str(o, "source", item->plan.id_source == SOURCE_EMPTY ? STR_OF("") : source);
 	json_put_str(o, "id", id);
@@ -102,7 +102,7 @@ static struct str earlier_spelling(struct look_alikes *all, const uint8_t key[UU
 	if (*first != own)
 		return (*first)->id;
 	own->id = arena_str(all->run->arena, id);
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 static void add_known(struct look_alikes *all, const struct chunk *chunk)
@@ -180,9 +180,9 @@ static struct str new_spelling(const struct look_alikes *all, struct str hex_key
 	uint8_t key[UUID_BYTES];
 	struct spelling *const *found = hex_read(hex_key, key, UUID_BYTES)
 						? tfind(key, all->spellings, items_compare_keys)
-						: NULL;
+						: nullptr;
 
-	return found ? (*found)->id : str_c(NULL);
+	return found ? (*found)->id : str_c(nullptr);
 }
 
 /* A filtered or invalid row must cancel the job of its other spelling too. */
@@ -190,12 +190,12 @@ static void add_unwanted(struct look_alikes *all, struct item *const *item, int 
 {
 	struct json_out *o = list_new(all->run, '[');
 	struct arena *a = arena_new();
-	const struct known_id *known = known_ids_find(all->items, a, item, NULL, n);
+	const struct known_id *known = known_ids_find(all->items, a, item, nullptr, n);
 
 	for (int i = 0; i < n; i++)
 		if (known[i].is_found)
 			set_aside(all, item[i], str_c(item[i]->row.source), known[i].id,
-				  str_c(NULL), str_c(NULL))
+				  str_c(nullptr), str_c(nullptr))
 				->known = known[i];
 		else if (has_pending && may_look_alike(item[i]))
 			put_row(o, i, item[i], str_c(item[i]->row.source), str_c(item[i]->row.id));
@@ -209,8 +209,8 @@ static void add_unwanted(struct look_alikes *all, struct item *const *item, int 
 			stored.p ? stored : new_spelling(all, pg_text(found, i, SPELLING_KEY));
 
 		if (other_id.p)
-			set_aside(all, own, str_c(own->row.source), other_id, str_c(NULL),
-				  str_c(NULL));
+			set_aside(all, own, str_c(own->row.source), other_id, str_c(nullptr),
+				  str_c(nullptr));
 	}
 }
 
@@ -242,7 +242,7 @@ static struct str with_id(struct arena *a, struct str message, struct str id)
 		return message;
 	const struct str value = json_quote(a, id);
 
-	return message_with_members(a, message, (const char *const[]){"id", NULL}, &value);
+	return message_with_members(a, message, (const char *const[]){"id", nullptr}, &value);
 }
 
 /* Returns the row as it would be with its twin's ID. */
@@ -259,7 +259,7 @@ static struct item renamed(const struct look_alike *found)
 	alias.row.twin = TWIN_NONE;
 	alias.plan.is_known = false;
 	alias.plan.action = ACTION_none;
-	alias.plan.own_id = found->known.is_found ? NULL : found->item->row.id;
+	alias.plan.own_id = found->known.is_found ? nullptr : found->item->row.id;
 	if (!found->known.is_found || (!found->message.p && found->other_id.p))
 		alias.row.id = found->other_id.p;
 	return alias;

@@ -20,20 +20,20 @@ const struct binding *lookup_binding(const struct input *input, struct str place
 		if ((input->binding[i].kind != BINDING_MEMBER) == is_variable &&
 		    variable_is_under(place, input->binding[i].name))
 			return &input->binding[i];
-	return NULL;
+	return nullptr;
 }
 
 struct str lookup_variable(struct arena *a, const struct profile *profile, const struct job *job,
 			   enum variable_type type)
 {
-	struct json *variables = NULL;
+	struct json *variables = nullptr;
 	struct str text = {0};
 
-	if (job->originals.p && json_read_exact(job->originals, &variables, NULL) == JSON_OK)
+	if (job->originals.p && json_read_exact(job->originals, &variables, nullptr) == JSON_OK)
 		for (int i = 0; i < profile->n_variable && !text.n; i++)
 			if (profile->variable[i].value.type == type)
 				text = member_str(variables, profile->variable[i].name.p);
-	text = arena_str(a, text.n ? str_trim(text) : str_c(NULL));
+	text = arena_str(a, text.n ? str_trim(text) : str_c(nullptr));
 	json_free(variables);
 	return text;
 }

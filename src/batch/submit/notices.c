@@ -191,7 +191,7 @@ static struct message read_meaning(const struct chunk *chunk, struct str text, s
 		.value = input_sort_items(a, chunk->input, meaning_message(a, text, formatted))};
 	struct message meaning = {0};
 
-	(void)!message_read(a, &record, &meaning, NULL);
+	(void)!message_read(a, &record, &meaning, nullptr);
 	return meaning;
 }
 
@@ -209,7 +209,7 @@ static bool have_same_variable(struct arena *a, const struct message *one,
 static void compare_messages(struct notices *notices, const struct chunk *chunk, int64_t at,
 			     struct str old_text, struct str old_formatted)
 {
-	static const char *const members[] = {"task", "language", "sources", "draft", NULL};
+	static const char *const members[] = {"task", "language", "sources", "draft", nullptr};
 	struct arena *a = chunk->arena;
 	struct item *item = chunk->item[at];
 	const struct job_line *line = &chunk->line[at];
@@ -220,8 +220,8 @@ static void compare_messages(struct notices *notices, const struct chunk *chunk,
 	const struct json *value;
 	struct str name;
 
-	if (message_read(a, &(struct record){.value = old_text}, &old, NULL) == DEAD_NONE &&
-	    message_read(a, &(struct record){.value = line->value}, &new, NULL) == DEAD_NONE) {
+	if (message_read(a, &(struct record){.value = old_text}, &old, nullptr) == DEAD_NONE &&
+	    message_read(a, &(struct record){.value = line->value}, &new, nullptr) == DEAD_NONE) {
 		const struct json *before = json_get(old.body, "variables"),
 				  *after = json_get(new.body, "variables");
 
@@ -255,11 +255,11 @@ void notices_add_changes(struct notices *notices, const struct chunk *chunk)
 					       : change_is_paid_for(item);
 		const bool is_compared = is_wanted && item->plan.job_no != ROW_NULL;
 
-		json_put_int(numbers, NULL, is_compared ? item->plan.job_no : 0);
+		json_put_int(numbers, nullptr, is_compared ? item->plan.job_no : 0);
 		has_any |= is_compared;
 	}
 	const struct pg_rows *rows =
-		has_any ? list_query(notices->run, numbers, SQL(submit_messages)) : NULL;
+		has_any ? list_query(notices->run, numbers, SQL(submit_messages)) : nullptr;
 
 	buf_release(numbers->buf);
 	for (int i = 0; i < pg_n(rows); i++)

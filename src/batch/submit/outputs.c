@@ -72,7 +72,7 @@ void outputs_compare(struct outputs *outputs, struct item *const *item, const st
 
 static void put_result(struct json_out *o, const struct output_comparison *c)
 {
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	list_put_key(o, "first_key", item_key(c->item));
 	json_put_int(o, "job_no", c->job_no);
 	json_put_str(o, "row_state",

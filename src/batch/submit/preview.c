@@ -48,7 +48,7 @@ struct preview *preview_new(struct run *run)
 			      .invalid = list_new(run, '['),
 			      .email = list_new(run, '['),
 			      .listed = list_new(run, '['),
-			      .csv = run->options->lists_rows ? run_buf(run) : NULL};
+			      .csv = run->options->lists_rows ? run_buf(run) : nullptr};
 	return p;
 }
 
@@ -62,7 +62,7 @@ static void find_missing(struct preview *p, const struct input *input)
 		for (int k = 0; k < input->n_binding; k++)
 			is_missing &= !variable_is_under(input->binding[k].name, declared->name);
 		if (is_missing)
-			json_put_str(p->missing, NULL, declared->name);
+			json_put_str(p->missing, nullptr, declared->name);
 	}
 }
 
@@ -72,7 +72,7 @@ static struct str describe_workbook(struct arena *a, const struct layout *layout
 	struct buf text = BUF(MESSAGE_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "sheet", layout->sheet);
 	json_put_strs(&o, "sheets", layout->choice, layout->n_choice);
 	json_put_int(&o, "n_hidden", layout->n_hidden);
@@ -94,7 +94,7 @@ void preview_line(struct preview *p, enum jobfile_result got, const struct jobfi
 		p->workbook = describe_workbook(p->arena, line->layout);
 	if (line->input && !p->has_seen_columns)
 		find_missing(p, line->input);
-	p->has_seen_columns |= line->input != NULL;
+	p->has_seen_columns |= line->input != nullptr;
 }
 
 struct cell_search {
@@ -115,9 +115,9 @@ static struct str cell_of(const struct preview *p, struct arena *a, struct str n
 {
 	struct cell_search search = {
 		.name = str_is(name, "sources") && !is_variable ? STR_OF("sources.text") : name};
-	struct json *message = NULL;
+	struct json *message = nullptr;
 
-	if (p->line->text.p && json_read_exact(p->line->text, &message, NULL) == JSON_OK)
+	if (p->line->text.p && json_read_exact(p->line->text, &message, nullptr) == JSON_OK)
 		content_leaves(a, is_variable ? json_get(message, "variables") : message,
 			       match_leaf, &search);
 	json_free(message);
@@ -161,7 +161,7 @@ static void put_variable(struct json_out *o, const struct job_line *line, struct
 		      declared && declared->value.is_private && !declared->is_implied);
 	json_put_bool(o, "in_template", is_in_template(line, value));
 	json_put_str(o, "formatted",
-		     value ? str_cut(value->typed.value, CELL_BYTES_MAX) : str_c(NULL));
+		     value ? str_cut(value->typed.value, CELL_BYTES_MAX) : str_c(nullptr));
 }
 
 /* Whether a variable reads the column of a member, such as the id. It is then listed only once. */
@@ -185,7 +185,7 @@ static void put_column(struct preview *p, struct json_out *o, const struct job_l
 	for (const struct binding *m = input->binding; m < input->binding + input->n_binding; m++)
 		is_id |= m->kind == BINDING_MEMBER && str_is(m->name, "id") &&
 			 str_eq(m->from, b->from);
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_str(o, "column", str_cut(b->from, CELL_BYTES_MAX));
 	json_put_str(o, "cell", cell_of(p, a, b->name, b->kind != BINDING_MEMBER));
 	if (b->kind == BINDING_MEMBER)
@@ -210,7 +210,7 @@ void preview_valid(struct preview *p, const struct job_line *line)
 		p->language[p->n_language++] = arena_str(p->arena, language);
 	if (!input || p->n_examples++ >= EXAMPLES_MAX)
 		return;
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_int(o, "row", p->line->row_no);
 	json_put_int(o, "rows", p->line->n_rows);
 	json_put_str(o, "language", language);
@@ -244,7 +244,7 @@ void preview_kind(struct preview *p, const struct kinds *kinds, const struct ite
 	if (line->profile->send &&
 	    !email_compose(p->arena, line->profile, &line->job, &output, &email, &(struct err){0}))
 		return;
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_str(o, "id", line->job.id);
 	json_put_str(o, "from_name", email.from_name);
 	json_put_str(o, "from_address", email.from_address);
@@ -269,7 +269,7 @@ void preview_list(struct preview *p, const char *count, int64_t n, const struct 
 	}
 	if (n > PREVIEW_LISTED_MAX)
 		return;
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_str(o, "count", str_c(count));
 	json_put_int(o, "row", item->row.row_no);
 	json_put_str(o, "id", str_c(item->row.id));
@@ -293,7 +293,7 @@ static void put_problem(struct preview *p, struct json_out *o, const struct err 
 	bool is_variable;
 	const struct str name = lookup_place(why, &is_variable);
 
-	json_put_str(o, "code", str_c(*why->code ? why->code : NULL));
+	json_put_str(o, "code", str_c(*why->code ? why->code : nullptr));
 	json_put_str(o, "problem", str_c(name.n ? err_problem(why) : why->text));
 	if (!name.n)
 		return;
@@ -310,7 +310,7 @@ static void put_problem(struct preview *p, struct json_out *o, const struct err 
 static void note_refusal(struct preview *p, const struct err *why)
 {
 	if (strcmp(why->code, "missing_column") == 0)
-		json_put_str(p->missing, NULL, err_place(why));
+		json_put_str(p->missing, nullptr, err_place(why));
 	if (p->error.p)
 		return;
 	p->error = p->line->row_no ? arena_printf(p->arena, "row %lld: %s",
@@ -331,7 +331,7 @@ void preview_invalid(struct preview *p, const struct err *why, int64_t same_id_r
 	}
 	if (p->n_invalid++ >= INVALID_MAX)
 		return;
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_int(o, "row", p->line->row_no);
 	json_put_str(o, "id", str_c(p->last.row.id));
 	json_put_str(o, "name", str_c(p->last.row.name));
@@ -370,6 +370,6 @@ void preview_put(const struct preview *p, struct json_out *o)
 struct str preview_rows(const struct preview *p)
 {
 	if (!p->csv)
-		return str_c(NULL);
+		return str_c(nullptr);
 	return arena_printf(p->arena, "count,row,id,name,detail%s\r\n", buf_view(p->csv).p);
 }

@@ -80,13 +80,13 @@ static struct item *add_unwanted(struct reader *r, const struct job_line *line, 
 {
 	if (!line->job.id.p || !line->job.source.p ||
 	    (line->is_id_made && !needs_made_id(r, kind) && !r->line->findings.opt_out) ||
-	    settings_reserve(&r->run->ctx->settings, &line->job, NULL))
-		return NULL;
+	    settings_reserve(&r->run->ctx->settings, &line->job, nullptr))
+		return nullptr;
 	struct item item = item_of(r, line, kind);
 	struct item *known = items_find(r->items, item.row.first_key);
 
 	if (known && known->row.kind == KIND_hidden && kind != KIND_hidden)
-		known = NULL;
+		known = nullptr;
 	struct item *found = known ? known : items_add(r->items, &item);
 
 	if (!known)
@@ -145,7 +145,7 @@ static void judge_unwanted(struct reader *r, struct item *item)
 static struct item *add_unwanted_row(struct reader *r, enum row_kind kind)
 {
 	const bool opts_out = r->line->findings.opt_out && r->line->content.p;
-	struct item *first = NULL;
+	struct item *first = nullptr;
 
 	for (size_t i = 0; i < ARRAY_LEN(r->line->identity); i++) {
 		const bool is_refusal = opts_out && i == 0;
@@ -328,7 +328,7 @@ static void set_expiry(const struct reader *r, struct job_line *line)
 	const struct str value = json_quote(r->chunk->arena, arena_take(r->chunk->arena, &text));
 
 	line->value = message_with_members(r->chunk->arena, line->value,
-					   (const char *const[]){"not_after", NULL}, &value);
+					   (const char *const[]){"not_after", nullptr}, &value);
 }
 
 static void add_valid(struct reader *r, struct job_line *line)
@@ -432,7 +432,7 @@ static void ignore_mark(struct reader *r, struct item *filtered, struct str mess
 		filtered->row.has_filtered_row = false;
 		add_valid(r, &line);
 	}
-	r->line = NULL;
+	r->line = nullptr;
 }
 
 void read_void_marks(struct reader *r)
@@ -470,7 +470,7 @@ void read_reject_foreign_ids(struct reader *r)
 		if (r->counts->preview)
 			preview_line(r->counts->preview, JOBFILE_BAD_JOB, &row);
 		reject(r, item, dead_names[DEAD_conflict], &why, 0);
-		r->line = NULL;
+		r->line = nullptr;
 	}
 }
 
@@ -525,7 +525,7 @@ static void close_files(void *reader)
 
 	if (r->files)
 		jobfile_close(r->files);
-	r->files = NULL;
+	r->files = nullptr;
 }
 
 struct reader *read_open(struct items *items, struct counts *counts, struct doubts *doubts,
@@ -566,7 +566,7 @@ bool read_chunk(struct reader *r, struct chunk *chunk)
 	r->chunk = chunk;
 	while ((got = jobfile_next(r->files, chunk->arena, &line)) != JOBFILE_END) {
 		take_line(r, got, &line);
-		r->line = NULL;
+		r->line = nullptr;
 		progress_show(&ctx->progress, jobfile_bytes(r->files), r->all_bytes, "%lld read",
 			      (long long)r->counts->n_read);
 		if (chunk_is_full(chunk))

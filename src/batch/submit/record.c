@@ -29,7 +29,7 @@ static void put_job(struct json_out *o, const struct spooled_job *job, struct st
 			      .id = job->id,
 			      .revision = item->plan.revision},
 		key);
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	list_put_key(o, "key", key);
 	list_put_key(o, "first_key", item_key(item));
 	json_put_int(o, "revision", item->plan.revision);
@@ -81,7 +81,7 @@ static void store_batch(struct recorder *r)
 
 	if (!items_need_batch(r->items))
 		return;
-	context_execute(run->ctx, SQL(submit_store_batch), batch, r->sets_budget ? budget : NULL,
+	context_execute(run->ctx, SQL(submit_store_batch), batch, r->sets_budget ? budget : nullptr,
 			run->ctx->actor);
 	invalid_store(r->invalid_rows);
 }
@@ -114,7 +114,7 @@ void record_begin(struct recorder *r)
 
 static void put_lock(struct json_out *o, const uint8_t *first_key, const char *batch)
 {
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	if (first_key)
 		list_put_key(o, "first_key", first_key);
 	json_put_optional(o, "batch", str_c(batch));
@@ -126,9 +126,9 @@ static const char *list_locks(const struct items *items)
 {
 	struct run *run = items->run;
 	struct json_out *o = list_new(run, '[');
-	const char *listed = items_need_batch(items) ? run->defaults.batch.p : NULL;
+	const char *listed = items_need_batch(items) ? run->defaults.batch.p : nullptr;
 
-	put_lock(o, NULL, listed);
+	put_lock(o, nullptr, listed);
 	for (const struct item *item = items->first; item; item = item->next) {
 		const char *batch =
 			item_is_new_job(item) ? item->row.given_batch : item->plan.batch;
@@ -136,15 +136,15 @@ static const char *list_locks(const struct items *items)
 		if ((acts(item) || item->plan.new_doubt == RAISES_MISSING ||
 		     item->plan.doubt != DOUBT_NONE) &&
 		    (item->plan.revision > 0 || item->plan.job_state != JOB_none))
-			put_lock(o, item_key(item), NULL);
+			put_lock(o, item_key(item), nullptr);
 		if (item->plan.action >= ACTION_repeat && batch != listed) {
-			put_lock(o, NULL, batch);
+			put_lock(o, nullptr, batch);
 			listed = batch;
 		}
 	}
 	for (const struct item *review = items->earlier_reviews; review; review = review->next)
 		if (acts(review))
-			put_lock(o, item_key(review), NULL);
+			put_lock(o, item_key(review), nullptr);
 	return list_end(o);
 }
 
@@ -173,7 +173,7 @@ void record_unchanged_rows(const struct items *items)
 		for (int n = 0; item && n < JOBS_AT_ONCE; item = item->next) {
 			if (!confirms_its_job(item))
 				continue;
-			list_put_key(keys, NULL, item_key(item));
+			list_put_key(keys, nullptr, item_key(item));
 			n++;
 		}
 		list_query(items->run, keys, SQL(submit_unchanged), items->run->day.p);
@@ -239,10 +239,10 @@ static bool report(struct recorder *r, const char *state, struct err *err)
 	r->recorded_mono_ms = clock_mono_ms();
 	if ((*pg || pg_connect(run->ctx->settings.database_conninfo, "draftmill-submit", pg, err) ==
 			    ST_OK) &&
-	    pg_query(*pg, SQL(submit_update), QUERY_PARAMS(r->number, state), NULL, err) == ST_OK)
+	    pg_query(*pg, SQL(submit_update), QUERY_PARAMS(r->number, state), nullptr, err) == ST_OK)
 		return true;
 	pg_free(*pg);
-	*pg = NULL;
+	*pg = nullptr;
 	return false;
 }
 

@@ -28,13 +28,13 @@ static const char *const kind_names[] = {"valid",  "filtered", "invalid",
 					 "absent", "ignored",  "ignored"};
 static const char *const action_names[] = {
 	"none",	     "keep",	 "skip",   "later_day", "cancel",  "stop",   "foreign", "rename",
-	"duplicate", "conflict", "repeat", "write",	"replace", "resend", "retry",	NULL};
+	"duplicate", "conflict", "repeat", "write",	"replace", "resend", "retry",	nullptr};
 static const char *const state_names[] = {"",	    "pending", "released", "rejected", "withdrawn",
-					  "failed", "expired", "erased",   NULL};
+					  "failed", "expired", "erased",   nullptr};
 
 static const char *const email_names[] = {"",	    "canceled", "stopped",   "refused",
-					  "queued", "failed",	"in_flight", NULL};
-static const char *const doubt_names[] = {"", "open", "missing", "confirmed", NULL};
+					  "queued", "failed",	"in_flight", nullptr};
+static const char *const doubt_names[] = {"", "open", "missing", "confirmed", nullptr};
 
 /* ---- the question ---- */
 
@@ -47,7 +47,7 @@ static void find_sources(struct run *run, struct item *const *item, int n)
 		if (item[i]->plan.id_source != SOURCE_UNCHECKED)
 			continue;
 		item[i]->plan.id_source = SOURCE_OWN;
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_int(o, "job_no", i);
 		list_put_key(o, "first_key", item[i]->row.first_key);
 		list_put_key(o, "sourceless_key", item[i]->row.sourceless_key);
@@ -63,7 +63,7 @@ static void find_sources(struct run *run, struct item *const *item, int n)
 
 void rows_put(const struct run *run, struct json_out *o, const struct item *item)
 {
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	list_put_key(o, "first_key", item_key(item));
 	json_put_str(o, "kind", str_c(kind_names[item->row.kind]));
 	if (!item->row.profile->campaign.p)
@@ -181,7 +181,7 @@ static const struct pg_rows *ask(struct items *items, struct item *const *item, 
 {
 	struct run *run = items->run;
 	const char *again = run->options->again ? "true" : "false";
-	const char *past_day = str_cmp(run->day, run_today(run)) < 0 ? run->day.p : NULL;
+	const char *past_day = str_cmp(run->day, run_today(run)) < 0 ? run->day.p : nullptr;
 	struct json_out *rows = list_new(run, '[');
 
 	find_sources(run, item, n);

@@ -129,7 +129,7 @@ static void report(struct run *run, const char *file, int64_t row_no, const char
 
 void run_log(struct run *run, const char *what, const char *why)
 {
-	report(run, NULL, 0, what, why);
+	report(run, nullptr, 0, what, why);
 }
 
 void run_log_row(struct run *run, int file, int64_t row_no, const char *what, const char *why)

@@ -74,7 +74,7 @@ static void wait_for_broker(struct sender *sender)
 
 	record_sending(sender->recorder);
 	if (!producer_queued(sender->producer))
-		poll(NULL, 0, TICK_MS);
+		poll(nullptr, 0, TICK_MS);
 	else if (producer_flush(sender->producer, TICK_MS) == ST_OK)
 		return;
 	progress_show(&sender->run->ctx->progress, counts->n_sent, sender->n_jobs,
@@ -104,7 +104,7 @@ static void send_message(struct sender *sender, const struct spooled_job *job)
 	item->progress.delivery = DELIVERY_PENDING;
 	while (status == ST_AGAIN && !sender->has_given_up) {
 		status = producer_send(sender->producer, str_c(topic_of(sender->run)), job->id,
-				       job->message, NULL, 0, item, &err);
+				       job->message, nullptr, 0, item, &err);
 		if (status == ST_AGAIN)
 			wait_for_broker(sender);
 	}

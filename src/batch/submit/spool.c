@@ -67,7 +67,7 @@ static struct str placed(const struct items *items, struct arena *a, const struc
 			 struct str message)
 {
 	enum { MEMBERS_MAX = 3 };
-	const char *key[MEMBERS_MAX + 1] = {NULL};
+	const char *key[MEMBERS_MAX + 1] = {nullptr};
 	struct str value[MEMBERS_MAX];
 	int n = 0;
 
@@ -78,7 +78,7 @@ static struct str placed(const struct items *items, struct arena *a, const struc
 	if (item->plan.batch != item->row.given_batch) {
 		key[n] = "batch";
 		value[n++] =
-			item->plan.batch ? json_quote(a, str_c(item->plan.batch)) : str_c(NULL);
+			item->plan.batch ? json_quote(a, str_c(item->plan.batch)) : str_c(nullptr);
 	}
 	if (item->progress.is_held) {
 		key[n] = "hold";

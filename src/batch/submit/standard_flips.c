@@ -47,7 +47,7 @@ void flips_add(struct standard_flips *all, const struct chunk *chunk)
 		if (line->profile->send && item->plan.job_state == JOB_released &&
 		    item->plan.is_changed && item->plan.job_no != ROW_NULL &&
 		    standard_unmet_condition(&line->job, line->profile))
-			json_put_int(all->flipped, NULL, item->plan.job_no);
+			json_put_int(all->flipped, nullptr, item->plan.job_no);
 		if (item->row.email_effect != QUESTIONS_EMAIL || item->plan.action != ACTION_skip)
 			continue;
 		*all->end = arena_alloc(a, sizeof(struct flip));
@@ -73,7 +73,7 @@ static void find_marked_batches(struct standard_flips *all)
 	for (const struct item *item = all->items->first; item; item = item->next)
 		if (item->row.kind != KIND_ignored && item->plan.job_state == JOB_released &&
 		    item->plan.job_no != ROW_NULL)
-			json_put_int(was_tested(item) ? known : unknown, NULL, item->plan.job_no);
+			json_put_int(was_tested(item) ? known : unknown, nullptr, item->plan.job_no);
 	const struct pg_rows *rows = context_rows(
 		run->ctx, SQL(submit_marked_batches), list_end(all->flipped), list_end(known),
 		list_end(unknown), run->options->absence != ABSENCE_KEEPS ? "true" : "false");

@@ -279,7 +279,7 @@ static int run_steps(struct context *ctx, void *state)
 		ctx->consequence = "the jobs were submitted, but their progress is unknown";
 		of_wait = await_jobs(&s->run, s->recorder.number, s->recorder.holds.other, counts);
 	}
-	ctx->consequence = NULL;
+	ctx->consequence = nullptr;
 	s->result->counts = context_keep(ctx, json_or_null(str_c(list_end(counts))));
 	if (!s->result->counts)
 		BUG("submit produced invalid JSON");
@@ -297,6 +297,6 @@ bool submit(struct context *ctx, const struct submit_options *options, struct su
 	if (!ctx->failure.status)
 		return true;
 	pg_free(ctx->pg); /* which ends any transaction */
-	ctx->pg = NULL;
+	ctx->pg = nullptr;
 	return false;
 }

@@ -174,7 +174,7 @@ static void count_unwanted(struct counts *counts, const struct item *item)
 	} else if (item->plan.new_doubt == RAISES_MISSING && item->plan.doubt != DOUBT_CONFIRMED) {
 		counts_add(counts, TALLY_waiting, item);
 		counts_add_effect(counts, item, EFFECT_WAITING);
-		counts->has_paused_emails |= item->plan.job_batch != NULL;
+		counts->has_paused_emails |= item->plan.job_batch != nullptr;
 	} else if (item->plan.job_state == JOB_released && item->row.kind < KIND_absent) {
 		counts_add(counts, released[item->row.kind], item);
 	}

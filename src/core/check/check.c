@@ -13,7 +13,7 @@
 enum { WHOLE_TEXT_DISTANCE = 10000 };
 enum { WORDING_BYTES_MAX = INT32_MAX }; /* the size of a job is the real limit */
 
-const char *const check_status_names[] = {"passed", "failed", "skipped", NULL};
+const char *const check_status_names[] = {"passed", "failed", "skipped", nullptr};
 
 /* ---- what the checks of a text share ---- */
 
@@ -263,7 +263,7 @@ struct str check_explain_span(struct arena *a, const struct check_result *r, int
 {
 	struct check_result own;
 
-	return narrow_to_span(r, i, &own) ? check_explain(a, &own, language) : str_c(NULL);
+	return narrow_to_span(r, i, &own) ? check_explain(a, &own, language) : str_c(nullptr);
 }
 
 static void put_rule(const struct check *check, const struct rule_context *context,
@@ -313,8 +313,8 @@ static struct checked_view *view_for(struct checked *source, const struct job_sp
 	v->checked.text = v->view.text;
 	v->checked.numbers = view_numbers(source->scratch, &v->view, source->numbers);
 	v->checked.own_view = &v->view;
-	v->checked.folded = v->checked.closed = str_c(NULL);
-	v->checked.look_alikes = NULL;
+	v->checked.folded = v->checked.closed = str_c(nullptr);
+	v->checked.look_alikes = nullptr;
 	v->checked.shared_usage = source->shared_usage ? source->shared_usage : &source->usage;
 	if (source->subject.n > 0) /* it is plain text, so the view has it verbatim */
 		v->checked.subject.at =
@@ -393,7 +393,7 @@ static void run_on_view(struct arena *a, const struct job_spec *spec, struct che
 		out->at = span.at;
 		out->n = span.n;
 	}
-	out->span = NULL;
+	out->span = nullptr;
 	out->n_span = 0;
 	for (int i = 0; i < found.n_span; i++)
 		result_add_span(a, out, view_source_span(&v->view, found.span[i]));
@@ -463,12 +463,12 @@ struct str check_skip_reason(const struct check *check, const struct job_spec *s
 {
 	const enum message_id id = skip_reason(check, spec);
 
-	return id == MSG_NONE ? str_c(NULL) : catalog_entry(LANG_EN, message_id_names[id], "");
+	return id == MSG_NONE ? str_c(nullptr) : catalog_entry(LANG_EN, message_id_names[id], "");
 }
 
 static struct figures copy_figures(struct arena *a, struct figures figures)
 {
-	struct figure *copy = figures.n ? arena_array(a, struct figure, figures.n) : NULL;
+	struct figure *copy = figures.n ? arena_array(a, struct figure, figures.n) : nullptr;
 
 	for (int i = 0; i < figures.n; i++) {
 		const struct figure *f = &figures.figure[i];
@@ -485,7 +485,7 @@ static struct figures copy_figures(struct arena *a, struct figures figures)
 static struct check_finding *copy_findings(struct arena *a, const struct check_finding *finding,
 					   int n)
 {
-	struct check_finding *copy = n ? arena_array(a, struct check_finding, n) : NULL;
+	struct check_finding *copy = n ? arena_array(a, struct check_finding, n) : nullptr;
 
 	for (int i = 0; i < n; i++) {
 		copy[i] = finding[i];

@@ -216,14 +216,14 @@ struct str evidence_link_source(struct evidence *e, const struct link *link)
 {
 	const struct known_link *known = find_link(e, link->key);
 
-	return known && known->vouched ? known->text->source : str_c(NULL);
+	return known && known->vouched ? known->text->source : str_c(nullptr);
 }
 
 struct str evidence_any_link_source(struct evidence *e, const struct link *link)
 {
 	const struct known_link *known = find_link(e, link->key);
 
-	return known ? known->text->source : str_c(NULL);
+	return known ? known->text->source : str_c(nullptr);
 }
 
 source_set evidence_link_sources(struct evidence *e, const struct link *link)
@@ -235,9 +235,9 @@ source_set evidence_link_sources(struct evidence *e, const struct link *link)
 
 struct str evidence_name_source(struct evidence *e, const struct link *link)
 {
-	const struct known_link *known = link_is_bare_domain(link) ? find_link(e, link->key) : NULL;
+	const struct known_link *known = link_is_bare_domain(link) ? find_link(e, link->key) : nullptr;
 
-	return known ? known->name_source : str_c(NULL);
+	return known ? known->name_source : str_c(nullptr);
 }
 
 bool evidence_has_host(struct evidence *e, struct str host)
@@ -258,7 +258,7 @@ static struct str base_source(struct evidence *e, struct str key)
 {
 	const struct known_link *known = find_link(e, key);
 
-	return known ? known->base_source : str_c(NULL);
+	return known ? known->base_source : str_c(nullptr);
 }
 
 struct str evidence_base_source(struct evidence *e, const struct link *link)
@@ -278,7 +278,7 @@ struct str evidence_base_source(struct evidence *e, const struct link *link)
 
 bool evidence_may_be_prose(struct evidence *e, struct str text, const struct link *link)
 {
-	static const char *const never_words[] = {"com", "net", "org", NULL};
+	static const char *const never_words[] = {"com", "net", "org", nullptr};
 	const struct str written = span_text(text, link->span);
 	const int64_t dot = str_find(written, STR_OF("."), 0);
 
@@ -299,6 +299,6 @@ struct str evidence_untrusted_variable(struct evidence *e, struct str host)
 	const struct known_link *known = find_link(e, link_site(host));
 
 	if (!known || known->vouched || !known->text->variable)
-		return str_c(NULL);
+		return str_c(nullptr);
 	return known->text->variable->name;
 }

@@ -45,7 +45,7 @@ const struct variable *job_spec_next_leaf(const struct job_spec *spec, struct st
 	for (int i = previous ? (int)(previous - spec->variable) + 1 : 0; i < spec->n_variable; i++)
 		if (variable_is_under(spec->variable[i].name, wanted))
 			return &spec->variable[i];
-	return NULL;
+	return nullptr;
 }
 
 bool job_spec_has_other_language(const struct job_spec *spec)

@@ -49,7 +49,7 @@ bool limit_allows_check(struct checked *checked, const struct check *check,
 		*used += pass * PASSES_PER_CHECK;
 	*used += pass * (size_t)check->n_value;
 	for (int i = 0; *used <= OWN_CHECKS_BYTES_MAX && (name = check_variable(check, i)).p; i++)
-		for (const struct variable *v = NULL; (v = job_spec_next_leaf(spec, name, v));)
+		for (const struct variable *v = nullptr; (v = job_spec_next_leaf(spec, name, v));)
 			*used += PASSES_PER_VARIABLE * (pass + v->value.n);
 	return *used <= OWN_CHECKS_BYTES_MAX;
 }

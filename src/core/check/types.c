@@ -28,7 +28,7 @@ static const struct check_type *const types[] = {
 
 const struct check_type *check_type_at(size_t i)
 {
-	return i < ARRAY_LEN(types) ? types[i] : NULL;
+	return i < ARRAY_LEN(types) ? types[i] : nullptr;
 }
 
 /* ---- reading and writing ---- */
@@ -47,7 +47,7 @@ static bool read_type(struct field_reader *r, const struct field_row *row, const
 		suggest_offer(&meant, str_c(type->name));
 	}
 	if (meant.best.p)
-		field_reject(r, node, NULL, "\"%s\" is unknown; did you mean %s", node->text.p,
+		field_reject(r, node, nullptr, "\"%s\" is unknown; did you mean %s", node->text.p,
 			     meant.best.p);
 	return false;
 }
@@ -109,7 +109,7 @@ static struct str text_of(const struct node *spec, const char *key)
 {
 	const struct node *member = node_get(spec, str_c(key));
 
-	return member ? member->text : str_c(NULL);
+	return member ? member->text : str_c(nullptr);
 }
 
 /* Returns a name such as "words", "words-subject" or "words-2" that no other check of the list has.
@@ -179,10 +179,10 @@ static struct node *write_check(struct arena *a, const struct field_row *row, co
 	const struct check *check = member;
 	struct node *map = field_write_map(a, row, check);
 
-	return field_write(a, check->type->arg, check->args, map) ? map : NULL;
+	return field_write(a, check->type->arg, check->args, map) ? map : nullptr;
 }
 
-const struct field_type as_check = {"check", NODE_MAP, read_check, write_check, NULL};
+const struct field_type as_check = {"check", NODE_MAP, read_check, write_check, nullptr};
 
 enum status check_read(struct arena *a, const struct json *spec, struct check *out, struct err *err)
 {

@@ -70,7 +70,7 @@ static bool is_programming_language(struct str name)
 	for (size_t i = 0; i < name.n && !strchr(":,{", name.p[i]) && n < sizeof(word) - 2; i++)
 		word[n++] = (char)tolower((unsigned char)name.p[i]);
 	word[n] = ' ';
-	return strstr(known, word) != NULL;
+	return strstr(known, word) != nullptr;
 }
 
 /* Call it for each piece before writing that. A block of raw HTML is a "pre" too, but no code. */

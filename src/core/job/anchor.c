@@ -23,7 +23,7 @@ enum looseness { IGNORE_TYPOGRAPHY, IGNORE_MARKS, IGNORE_FINAL_PERIOD, N_LOOSE_S
 static const char QUOTE = '\'';
 static const char *const quotes[] = {"\"", "`", "´", "“", "”", "„",  "‟",  "‘",	 "’",  "‚",
 				     "‛",  "«", "»", "‹", "›", "「", "」", "『", "』", "＂",
-				     "＇", "-", "‐", "‑", "‒", "–",  "—",  "−",	 NULL};
+				     "＇", "-", "‐", "‑", "‒", "–",  "—",  "−",	 nullptr};
 
 /* Returns the length in bytes of the quote at the start of @s, or 0. */
 static size_t quote_size(struct str s)
@@ -107,7 +107,7 @@ static void set_matches(struct arena *a, struct issue *issue, const struct span 
 	issue->n = n == 1 ? match->n : 0;
 	issue->is_ambiguous = n > 1;
 	issue->n_match = n > 1 && n <= ANCHOR_MATCHES_MAX ? n : 0;
-	issue->match = NULL;
+	issue->match = nullptr;
 	if (issue->n_match)
 		issue->match =
 			memcpy(arena_array(a, struct span, n), match, (size_t)n * sizeof(*match));

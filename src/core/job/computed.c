@@ -19,7 +19,7 @@ static struct formula_scope scope_of(struct arena *a, const struct profile *prof
 	for (int i = 0; i < profile->n_variable; i++) {
 		const struct declaration *d = &profile->variable[i];
 		const struct job_variable *own =
-			job ? str_row(d->name, job->variable, job->n_variable) : NULL;
+			job ? str_row(d->name, job->variable, job->n_variable) : nullptr;
 
 		variable[i] = own ? own->typed : (struct variable){.name = d->name};
 		variable[i].type = d->value.type;
@@ -29,7 +29,7 @@ static struct formula_scope scope_of(struct arena *a, const struct profile *prof
 	}
 	variable[profile->n_variable] =
 		(struct variable){STR(TODAY_VARIABLE), .type = VARIABLE_DATE,
-				  .exact = job ? job->today : str_c(NULL)};
+				  .exact = job ? job->today : str_c(nullptr)};
 	varies[profile->n_variable] = true;
 	return (struct formula_scope){variable, profile->n_variable + 1, varies, profile->holidays};
 }
@@ -37,7 +37,7 @@ static struct formula_scope scope_of(struct arena *a, const struct profile *prof
 bool computed_declare(struct arena *a, const struct profile *profile, struct declaration *own,
 		      struct err *err)
 {
-	const struct formula_scope scope = scope_of(a, profile, NULL);
+	const struct formula_scope scope = scope_of(a, profile, nullptr);
 	struct formula_result result;
 
 	if (!formula_compute(a, &scope, &own->value, own->value.currency, &result, err))
@@ -103,11 +103,11 @@ void computed_add_evidence(struct evidence *e, const struct job *job, const stru
 			continue;
 
 		struct arena *scratch = arena_new();
-		const struct formula_scope scope = scope_of(scratch, profile, NULL);
+		const struct formula_scope scope = scope_of(scratch, profile, nullptr);
 		struct formula_result result;
 		struct err unused;
 
-		if (formula_compute(scratch, &scope, &d->value, str_c(NULL), &result, &unused) &&
+		if (formula_compute(scratch, &scope, &d->value, str_c(nullptr), &result, &unused) &&
 		    result.periods.p)
 			evidence_add(e, arena_str(e->arena, result.periods), STR_OF("profile"),
 				     TRUSTED);

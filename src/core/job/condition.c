@@ -35,7 +35,7 @@ static enum match match(const struct predicate *test, struct operand v)
 
 	if (!v.is_empty && !v.number.p && predicate_has_bounds(test))
 		v.number =
-			value_read_number(scratch, NULL, v.text, &(struct value_context){0}, NULL);
+			value_read_number(scratch, nullptr, v.text, &(struct value_context){0}, nullptr);
 
 	const enum truth truth = predicate_test(scratch, test, v);
 
@@ -53,8 +53,8 @@ enum match condition_test_number(struct arena *scratch, const struct predicate *
 {
 	struct operand v = operand_of(json);
 
-	v.number = value_read_number(scratch, NULL, json,
-				     &(struct value_context){.is_json_number = true}, NULL);
+	v.number = value_read_number(scratch, nullptr, json,
+				     &(struct value_context){.is_json_number = true}, nullptr);
 	if (v.number.p && !predicate_lists(scratch, test, json))
 		v.text = v.number;
 	return match(test, v);

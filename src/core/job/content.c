@@ -27,7 +27,7 @@ static const char *const nulls[] = {
 	"#¡VALOR!",
 	/* reports and manual entry */
 	"N/A", "n/a", "(blank)", "(empty)", "(none)", "(not set)", "-", "--", "—",
-	NULL};
+	nullptr};
 /* clang-format on */
 
 struct str content_text(struct arena *a, const struct json *value)
@@ -43,7 +43,7 @@ struct str content_text(struct arena *a, const struct json *value)
 	case JSON_BOOL:
 		return str_c(json_bool(value) ? "true" : "false");
 	default:
-		return str_c(NULL);
+		return str_c(nullptr);
 	}
 }
 
@@ -144,7 +144,7 @@ static struct str normal_text(struct arena *a, const struct json *value)
 {
 	const struct str text = content_text(a, value);
 
-	return content_is_null(text) ? str_c(NULL) : text_normalize(a, text);
+	return content_is_null(text) ? str_c(nullptr) : text_normalize(a, text);
 }
 
 static int by_name_and_value(const void *x, const void *y)
@@ -223,10 +223,10 @@ static void put_source(struct json_out *o, struct arena *a, const struct json *s
 	struct str text = {0};
 	const bool has_pages = json_get_str(source, "text", &text) && str_has(text, "\f");
 
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	if (json_kind(source) == JSON_OBJECT)
 		json_put_members(o, source,
-				 (const char *const[]){"title", has_pages ? "text" : NULL, NULL});
+				 (const char *const[]){"title", has_pages ? "text" : nullptr, nullptr});
 	if (has_pages) {
 		text = form & TRIMS_FORM_FEEDS ? text_trim(text) : text;
 		json_put_str(o, "text",
@@ -241,7 +241,7 @@ static void digest_sources(struct digest *digest, struct arena *a, const struct 
 {
 	struct buf list = BUF(2 * PAYLOAD_BYTES_MAX);
 	struct json_out o = {.buf = &list};
-	struct json *rewritten = NULL;
+	struct json *rewritten = nullptr;
 	bool differs = false;
 	struct err unused;
 	struct str text;
@@ -250,7 +250,7 @@ static void digest_sources(struct digest *digest, struct arena *a, const struct 
 		differs |=
 			json_get(json_item(sources, i), "title") ||
 			(json_get_str(json_item(sources, i), "text", &text) && str_has(text, "\f"));
-	json_open(&o, NULL, '[');
+	json_open(&o, nullptr, '[');
 	for (size_t i = 0; differs && i < json_size(sources); i++)
 		put_source(&o, a, json_item(sources, i), form);
 	json_close(&o, ']');
@@ -307,7 +307,7 @@ static void digest_given(struct digest *digest, struct arena *a, const struct js
 		has_text = has_text || !content_is_null(content_text(a, part));
 	if (!has_text)
 		return;
-	digest_bytes(digest, str_c(NULL));
+	digest_bytes(digest, str_c(nullptr));
 	digest_list(digest, json_get(body, "issues"));
 	digest_bytes(digest, text);
 	if (!is_typed)
@@ -317,8 +317,8 @@ static void digest_given(struct digest *digest, struct arena *a, const struct js
 static void hash_body(struct arena *a, const struct json *body, int form, uint8_t out[SHA_BYTES])
 {
 	static const char *const texts[] = {"profile", "task",	       "stakes",
-					    "tenant",  "data_subject", NULL};
-	static const char *const lists[] = {"constraints", "checks", NULL};
+					    "tenant",  "data_subject", nullptr};
+	static const char *const lists[] = {"constraints", "checks", nullptr};
 	struct digest *digest = digest_begin("draftmill/content/1");
 	struct locale locale;
 

@@ -43,7 +43,7 @@ const struct declaration *declarations_find(const struct profile *profile, struc
 {
 	const struct declaration *found = str_row(name, profile->variable, profile->n_variable);
 
-	*list = found && found->n_member ? found : NULL;
+	*list = found && found->n_member ? found : nullptr;
 	if (found)
 		return *list && !found->member[0].name.n ? found->member : found;
 	for (int i = 0; i < profile->n_variable; i++) {
@@ -56,7 +56,7 @@ const struct declaration *declarations_find(const struct profile *profile, struc
 				       d->n_member);
 		}
 	}
-	return NULL;
+	return nullptr;
 }
 
 static bool reject_undeclared(const struct profile *profile, struct str name, struct err *err)

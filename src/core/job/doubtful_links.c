@@ -93,7 +93,7 @@ static void search_text(struct search *s, struct str text)
 		const bool is_doubtful =
 			s->rule == STAKES_BY_quoted_link
 				? is_quoted(s, &link)
-				: evidence_name_source(s->checked.evidence, &link).p != NULL;
+				: evidence_name_source(s->checked.evidence, &link).p != nullptr;
 
 		if (is_doubtful && !str_row(written, s->found, s->n_found))
 			s->found[s->n_found++] = written;
@@ -129,7 +129,7 @@ struct texts stakes_doubtful_links(struct arena *a, const struct job *job,
 	if (!may_call && !offers_link(a, spec, rule))
 		return (struct texts){0};
 
-	const struct markdown_parts parts = output_markdown_parts(a, profile, draft, NULL);
+	const struct markdown_parts parts = output_markdown_parts(a, profile, draft, nullptr);
 	struct evidence *evidence = job_evidence(a, job, profile);
 	struct search s = {rule,
 			   {.scratch = a, .evidence = evidence},

@@ -125,7 +125,7 @@ static void add_failure(struct run *run, struct merged *m, const struct check_re
 	struct check_result *all = m->result;
 
 	if (m->n_failed++ == 0) {
-		all->detail = str_c(NULL); /* why another item was skipped */
+		all->detail = str_c(nullptr); /* why another item was skipped */
 		all->n_message = 0;
 		all->unsure = all->only_presumed = all->only_unproven_dates = true;
 	}
@@ -184,7 +184,7 @@ static void run_on_selection(struct run *run, struct merged *m, struct reading *
 	m->n_passed += one.status == CHECK_PASSED;
 	if (one.status != CHECK_FAILED)
 		return;
-	add_failure(run, m, &one, is_item ? named.field : str_c(NULL));
+	add_failure(run, m, &one, is_item ? named.field : str_c(nullptr));
 	if (!m->container)
 		m->container = node;
 	while (m->container->parent && node >= m->container + m->container->size)
@@ -273,7 +273,7 @@ static void explain_exemption(struct run *run, struct check_result *r)
 		CHECK_MESSAGE(v->arena, MSG_may_exempt, {"paths", .list = &paths},
 			      {"check", .text = r->check->name});
 
-	r->detail = append(run->a, r->detail, str_c(NULL), catalog_text(v->arena, LANG_EN, hint));
+	r->detail = append(run->a, r->detail, str_c(nullptr), catalog_text(v->arena, LANG_EN, hint));
 }
 
 /* Most values of a record cite nothing, so `citations` is skipped only if that is true of all. */
@@ -282,7 +282,7 @@ static void settle_citations(struct run *run, const struct merged *m)
 	const struct check_message reason = {.id = MSG_no_citation};
 
 	m->result->status = m->n_passed ? CHECK_PASSED : CHECK_SKIPPED;
-	m->result->detail = m->n_passed ? str_c(NULL) : catalog_text(run->a, LANG_EN, reason);
+	m->result->detail = m->n_passed ? str_c(nullptr) : catalog_text(run->a, LANG_EN, reason);
 }
 
 static void run_on_values(struct run *run, struct check_result *out)
@@ -300,7 +300,7 @@ static void run_on_values(struct run *run, struct check_result *out)
 		out->n = m.container->span.n;
 		out->n_span = 0;
 	}
-	out->span = NULL;
+	out->span = nullptr;
 	if (out->n_span == 0)
 		return;
 

@@ -16,7 +16,7 @@ static struct str submitted_part(struct arena *a, const struct job *job,
 {
 	const struct str text = job->submitted_draft.text[i];
 
-	return profile->schema ? answer_of_json(a, NULL, text).text : text;
+	return profile->schema ? answer_of_json(a, nullptr, text).text : text;
 }
 
 static struct texts wording_of(struct arena *a, const struct job *job,
@@ -36,7 +36,7 @@ static bool has_figures(const struct job *job)
 	const struct job_spec *spec = &job->spec;
 	bool has = spec->n_source > 0;
 
-	for (int i = 0; i < spec->n_variable - (job->today_variable != NULL); i++)
+	for (int i = 0; i < spec->n_variable - (job->today_variable != nullptr); i++)
 		has |= str_has_any(spec->variable[i].value, "0123456789");
 	return has;
 }

@@ -72,14 +72,14 @@ struct str excerpts_json(struct arena *a, const struct job_spec *spec)
 	struct json_out o = {.buf = &text};
 
 	if (!spec->excerpts)
-		return str_c(NULL);
-	json_open(&o, NULL, '{');
+		return str_c(nullptr);
+	json_open(&o, nullptr, '{');
 	excerpts_put_summary(&o, spec);
 	json_open(&o, "spans", '[');
 	for (int i = 0; i < spec->excerpts->n; i++) {
-		json_open(&o, NULL, '[');
-		json_put_int(&o, NULL, spec->excerpts->span[i].at);
-		json_put_int(&o, NULL, spec->excerpts->span[i].n);
+		json_open(&o, nullptr, '[');
+		json_put_int(&o, nullptr, spec->excerpts->span[i].at);
+		json_put_int(&o, nullptr, spec->excerpts->span[i].n);
 		json_close(&o, ']');
 	}
 	json_close(&o, ']');

@@ -67,7 +67,7 @@ struct answer answer_of_fields(struct arena *a, const struct str *name, int n,
 		buf_str(&all, text[0]);
 	for (int i = 0; i < n; i++) {
 		buf_puts(&all, i ? "\n\n" : "");
-		field[i] = (struct field){name[i], (int64_t)all.n, (int64_t)text[i].n, NULL};
+		field[i] = (struct field){name[i], (int64_t)all.n, (int64_t)text[i].n, nullptr};
 		buf_str(&all, text[i]);
 	}
 	return (struct answer){.text = arena_take(a, &all),
@@ -126,14 +126,14 @@ struct str answer_spans_json(struct arena *a, const struct field *field, int n_f
 	struct json_out o = {.buf = &text};
 
 	if (!n_field)
-		return str_c(NULL);
+		return str_c(nullptr);
 	if (field->node)
 		return STR_OF(FIELDS_TYPED);
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	for (int i = 0; i < n_field; i++) {
 		json_open(&o, field[i].name.p, '[');
-		json_put_int(&o, NULL, field[i].at);
-		json_put_int(&o, NULL, field[i].n);
+		json_put_int(&o, nullptr, field[i].at);
+		json_put_int(&o, nullptr, field[i].n);
 		json_close(&o, ']');
 	}
 	json_close(&o, '}');

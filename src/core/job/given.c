@@ -84,7 +84,7 @@ enum dead_reason given_read(struct arena *a, const struct json *body, struct job
 
 static enum dead_reason check_strings(struct str member, struct err *err)
 {
-	struct json *draft = NULL;
+	struct json *draft = nullptr;
 	enum dead_reason reason = DEAD_NONE;
 	const struct json *value;
 	struct str key;
@@ -114,7 +114,7 @@ enum dead_reason given_select(struct arena *a, struct job *job, const struct pro
 
 	if (job->submitted_json.p &&
 	    given_typed_json(a, profile->schema, job->submitted_json, &json, err)) {
-		*flat = answer_of_json(a, NULL, json).text;
+		*flat = answer_of_json(a, nullptr, json).text;
 		job->submitted_draft = (struct texts){flat, 1};
 	}
 	if (!job->n_draft_part || job->round) /* round.c has written the JSON as a string */
@@ -210,7 +210,7 @@ bool given_has_draft(const struct job *job)
 
 struct answer given_draft(struct arena *a, const struct job *job, const struct profile *profile)
 {
-	struct str text[FIELDS_MAX] = {{NULL, 0}};
+	struct str text[FIELDS_MAX] = {{nullptr, 0}};
 	struct answer joined;
 	int n;
 	const struct str *name = profile_parts(profile, &n);

@@ -34,7 +34,7 @@ static struct json_path path_of(struct arena *a, const struct schema *schema, st
 	bool is_nested = json_path_read(a, name, &path) && path.n > 0 && schema_at(schema, path);
 
 	for (int i = 0; is_nested && i < path.n; i++)
-		is_nested = path.step[i].key.p != NULL;
+		is_nested = path.step[i].key.p != nullptr;
 	own->key = name;
 	return is_nested ? path : (struct json_path){own, 1};
 }
@@ -59,7 +59,7 @@ static void put_cells(struct json_out *o, const struct node *node)
 static struct str json_of_cells(struct arena *a, const struct schema *schema,
 				const struct json_node *row)
 {
-	struct node *root = node_new(a, NODE_MAP, str_c(NULL));
+	struct node *root = node_new(a, NODE_MAP, str_c(nullptr));
 	struct buf json = BUF(SIZE_MAX / 2);
 
 	JSON_FOR_CHILDREN(cell, row) {
@@ -68,7 +68,7 @@ static struct str json_of_cells(struct arena *a, const struct schema *schema,
 			node_new(a, NODE_LITERAL, cell_json(a, schema_at(schema, path), cell));
 
 		for (int i = path.n - 1; i > 0; i--)
-			value = node_append(node_new(a, NODE_MAP, str_c(NULL)), path.step[i].key,
+			value = node_append(node_new(a, NODE_MAP, str_c(nullptr)), path.step[i].key,
 					    value)
 					->parent;
 		node_merge(a, root, path.step[0].key, value);

@@ -154,8 +154,8 @@ static void add_today(struct arena *a, struct job *job, const struct profile *pr
 	struct job_variable *own = arena_alloc(a, sizeof(*own));
 	struct err unused;
 
-	job->spec.n_variable -= job->today_variable != NULL;
-	job->today_variable = NULL;
+	job->spec.n_variable -= job->today_variable != nullptr;
+	job->today_variable = nullptr;
 	job->today = today;
 	if (!today.p || variables_find(job, name, -1) ||
 	    str_row(name, profile->variable, profile->n_variable) ||
@@ -245,7 +245,7 @@ void job_set_today(struct arena *a, struct job *job, const struct profile *profi
 	moved.null = unbound->null;
 	moved.n_null = unbound->n_null;
 	moved.stakes = unbound->stakes;
-	moved.today_variable = NULL;
+	moved.today_variable = nullptr;
 	moved.today = today;
 	if (bind_values(a, &moved, profile, &unused) == DEAD_NONE)
 		*job = moved;
@@ -287,7 +287,7 @@ bool job_restore(struct arena *a, const struct stored_job *stored, const struct 
 	if (out->standard.p && profile->standard)
 		(void)standard_fill(a, out, profile);
 	stakes_stored(a, out, stored->stakes, stored->stakes_source);
-	out->payload = str_c(NULL); /* the job may outlive the row */
+	out->payload = str_c(nullptr); /* the job may outlive the row */
 	return true;
 }
 
@@ -297,8 +297,8 @@ struct str job_tags_json(struct arena *a, const struct job *job)
 	struct json_out o = {.buf = &text};
 
 	if (!job->n_tag)
-		return str_c(NULL);
-	json_put_strs(&o, NULL, job->tag, job->n_tag);
+		return str_c(nullptr);
+	json_put_strs(&o, nullptr, job->tag, job->n_tag);
 	return arena_take(a, &text);
 }
 

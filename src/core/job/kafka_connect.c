@@ -62,9 +62,9 @@ static bool is_envelope(const struct json *doc)
 static enum dead_reason open_envelope(struct unwrapped *out, struct err *err)
 {
 	const struct json *payload = json_get(out->doc, "payload");
-	struct json *inner = NULL;
+	struct json *inner = nullptr;
 
-	out->text = str_c(NULL);
+	out->text = str_c(nullptr);
 	out->payload = (struct typed_json){payload, json_get(out->doc, "schema")};
 	if (json_kind(payload) == JSON_NULL)
 		return ERR_SET(err, DEAD_null, "the message's payload is null (a tombstone)");
@@ -292,7 +292,7 @@ static bool put_children(struct json_out *o, const char *key, struct typed_json 
 bool connect_put(struct json_out *o, const char *key, struct typed_json typed, struct err *err)
 {
 	const enum json_kind kind = json_kind(typed.value);
-	const struct str name = kind == JSON_NULL ? str_c(NULL) : text_member(typed.schema, "name");
+	const struct str name = kind == JSON_NULL ? str_c(nullptr) : text_member(typed.schema, "name");
 	const struct temporal_type *temporal =
 		str_row(name, temporal_types, ARRAY_LEN(temporal_types));
 	int64_t scale = INT64_MAX;

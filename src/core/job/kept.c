@@ -11,8 +11,8 @@
 #include "core/job/excerpts.h"
 
 static const char *const cause_names[] = {"rerun",  "row", "from_scratch", "edit", "replace",
-					  "review", NULL};
-static const char *const plan_names[] = {"write", "review", "critique", "check", NULL};
+					  "review", nullptr};
+static const char *const plan_names[] = {"write", "review", "critique", "check", nullptr};
 
 /* A job number is a JSON string, because many parsers would round it. */
 static bool read_job_no(struct field_reader *r, const struct field_row *row,
@@ -25,7 +25,7 @@ static struct node *write_job_no(struct arena *a, const struct field_row *row, c
 {
 	const int64_t job_no = *(const int64_t *)member;
 
-	return job_no ? node_new(a, NODE_STRING, arena_int(a, job_no)) : NULL;
+	return job_no ? node_new(a, NODE_STRING, arena_int(a, job_no)) : nullptr;
 }
 
 static const struct field_type as_number_of_job = {"string", NODE_STRING, .read = read_job_no,
@@ -101,7 +101,7 @@ const struct field_type as_kept = {"map", NODE_MAP, .read = read_kept};
 static struct str kept_json(struct arena *a, const struct kept *kept, bool with_personal)
 {
 	struct arena *scratch = arena_new();
-	struct node *map = node_new(scratch, NODE_MAP, str_c(NULL));
+	struct node *map = node_new(scratch, NODE_MAP, str_c(nullptr));
 
 	field_write(scratch, plain_rows, kept, map);
 	if (with_personal)
@@ -115,7 +115,7 @@ static struct str kept_json(struct arena *a, const struct kept *kept, bool with_
 
 struct str kept_column(struct arena *a, const struct kept *kept)
 {
-	return kept ? kept_json(a, kept, false) : str_c(NULL);
+	return kept ? kept_json(a, kept, false) : str_c(nullptr);
 }
 
 struct str kept_payload(struct arena *a, struct str message, const struct kept *kept)
@@ -125,7 +125,7 @@ struct str kept_payload(struct arena *a, struct str message, const struct kept *
 
 	const struct str json = kept_json(a, kept, true);
 
-	return message_with_members(a, message, (const char *const[]){KEPT_MEMBER, NULL}, &json);
+	return message_with_members(a, message, (const char *const[]){KEPT_MEMBER, nullptr}, &json);
 }
 
 void kept_add_requests(struct arena *a, struct job *job)

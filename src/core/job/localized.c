@@ -14,7 +14,7 @@ static struct str tag_of(struct arena *a, struct str key)
 
 	if (str_is(key, LOCALIZED_DEFAULT))
 		return STR_OF(LOCALIZED_DEFAULT);
-	return locale_read(a, key, &locale) ? locale.tag : str_c(NULL);
+	return locale_read(a, key, &locale) ? locale.tag : str_c(nullptr);
 }
 
 static bool read_translation(struct field_reader *r, const struct field_row *row,
@@ -43,11 +43,11 @@ static bool read_localized(struct field_reader *r, const struct field_row *row,
 			r->is_stored ? arena_str(r->a, entry->key) : tag_of(r->a, entry->key);
 
 		if (!tag.p)
-			field_reject(r, entry, NULL,
+			field_reject(r, entry, nullptr,
 				     "unknown language; use a tag such as de or pt-BR, or default, "
 				     "or put a string that contains \": \" in quotes");
 		else if (str_row(tag, all, entry->index))
-			field_reject(r, entry, NULL, "%.*s is listed twice; remove one",
+			field_reject(r, entry, nullptr, "%.*s is listed twice; remove one",
 				     STR_ARG(tag));
 		all[entry->index].tag = tag;
 		read_translation(r, row, entry, &all[entry->index]);
@@ -64,12 +64,12 @@ static struct node *write_localized(struct arena *a, const struct field_row *row
 	if (text->n == 1 && str_is(text->translation->tag, LOCALIZED_DEFAULT))
 		return node_new(a, NODE_STRING, text->translation->text);
 
-	struct node *map = node_new(a, NODE_MAP, str_c(NULL));
+	struct node *map = node_new(a, NODE_MAP, str_c(nullptr));
 
 	for (const struct translation *t = text->translation; t && t < text->translation + text->n;
 	     t++)
 		node_append(map, t->tag, node_new(a, NODE_STRING, t->text));
-	return text->n ? map : NULL;
+	return text->n ? map : nullptr;
 }
 
 const struct field_type as_localized = {"string", FIELD_TEXT_KINDS | NODE_MAP, read_localized,

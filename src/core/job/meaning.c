@@ -40,7 +40,7 @@ static void put_value(struct speller *s, const char *key, struct str path, const
 	if (json_kind(value) == JSON_ARRAY) {
 		json_open(&s->out, key, '[');
 		for (size_t i = 0; i < json_size(value); i++)
-			put_value(s, NULL, arena_printf(s->a, "%s[%zu]", path.p, i),
+			put_value(s, nullptr, arena_printf(s->a, "%s[%zu]", path.p, i),
 				  json_item(value, i));
 		json_close(&s->out, ']');
 	} else if (json_kind(value) == JSON_OBJECT) {
@@ -57,16 +57,16 @@ static struct str respelled(struct arena *a, struct str message, struct str form
 			    bool is_plain)
 {
 	struct buf text = BUF(4 * PAYLOAD_BYTES_MAX);
-	struct json *parts = NULL;
+	struct json *parts = nullptr;
 	struct message m = {0};
 
-	if (formatted.p && json_read(formatted, &parts, NULL) == JSON_OK &&
-	    message_read(a, &(struct record){.value = message}, &m, NULL) == DEAD_NONE) {
-		put_value(&(struct speller){a, parts, is_plain, {.buf = &text}}, NULL, STR_OF(""),
+	if (formatted.p && json_read(formatted, &parts, nullptr) == JSON_OK &&
+	    message_read(a, &(struct record){.value = message}, &m, nullptr) == DEAD_NONE) {
+		put_value(&(struct speller){a, parts, is_plain, {.buf = &text}}, nullptr, STR_OF(""),
 			  json_get(m.body, "variables"));
 		const struct str variables = arena_take(a, &text);
 
-		message = message_with_members(a, message, (const char *const[]){"variables", NULL},
+		message = message_with_members(a, message, (const char *const[]){"variables", nullptr},
 					       &variables);
 	}
 	json_free(m.doc);

@@ -18,7 +18,7 @@ enum { JOB_NO_DIGITS_MAX = 19 };
 enum { PINNED_BYTES = 64 << 10 }; /* for the members that `submit` adds to a job */
 
 #define X(name) #name,
-const char *const dead_names[] = {DEAD_REASONS(X) NULL};
+const char *const dead_names[] = {DEAD_REASONS(X) nullptr};
 #undef X
 
 struct attribute {
@@ -155,7 +155,7 @@ static enum dead_reason write_attributes(struct envelope *envelope)
 		return DEAD_NONE;
 	qsort(envelope->attribute, (size_t)envelope->n_attribute, sizeof(*envelope->attribute),
 	      str_order);
-	json_open(&out, NULL, '{');
+	json_open(&out, nullptr, '{');
 	for (int i = 0; i < envelope->n_attribute; i++)
 		json_put_pair(&out, envelope->attribute[i].key, envelope->attribute[i].value);
 	json_close(&out, '}');
@@ -173,7 +173,7 @@ const struct header *record_traceparent(const struct record *record)
 		if (str_is(record->header[i].key, "traceparent") &&
 		    traceparent_read(record->header[i].value).p)
 			return &record->header[i];
-	return NULL;
+	return nullptr;
 }
 
 static enum dead_reason read_envelope(struct arena *a, const struct record *record,
@@ -216,7 +216,7 @@ static bool has_huge_number(const struct json *json)
 		return false;
 	const struct str number = json_number(json, digits);
 	const char *letter_e = strpbrk(number.p, "eE");
-	const double exponent = letter_e ? strtod(letter_e + 1, NULL) : 0;
+	const double exponent = letter_e ? strtod(letter_e + 1, nullptr) : 0;
 	return number.n > NUMBER_BYTES_MAX || exponent > EXPONENT_MAX || exponent < -EXPONENT_MAX;
 }
 
@@ -224,15 +224,15 @@ static bool has_huge_number(const struct json *json)
 static enum dead_reason decode_payload(struct arena *a, struct unwrapped *value, struct err *err)
 {
 	struct buf text = BUF(JOB_BYTES_MAX);
-	const bool ok = connect_put(&(struct json_out){.buf = &text}, NULL, value->payload, err);
+	const bool ok = connect_put(&(struct json_out){.buf = &text}, nullptr, value->payload, err);
 	const bool is_full = text.full;
 
 	value->text = arena_take(a, &text);
 	if (!ok)
 		return DEAD_out_of_range;
 	json_free(value->doc);
-	value->doc = NULL;
-	if (is_full || json_read_exact(value->text, &value->doc, NULL) != JSON_OK)
+	value->doc = nullptr;
+	if (is_full || json_read_exact(value->text, &value->doc, nullptr) != JSON_OK)
 		return ERR_SET(err, DEAD_too_large, "the decoded payload exceeds %d bytes",
 			       JOB_BYTES_MAX);
 	return DEAD_NONE;
@@ -254,7 +254,7 @@ static enum dead_reason check_rest(const struct message *m, struct err *err)
 
 	if (m->value.n > MESSAGE_BYTES_MAX)
 		json_put_members(&(struct json_out){.buf = &rest}, m->body,
-				 (const char *const[]){"sources", NULL});
+				 (const char *const[]){"sources", nullptr});
 	const bool is_full = rest.full;
 
 	buf_release(&rest);
@@ -387,9 +387,9 @@ struct str message_with_members(struct arena *a, struct str message, const char 
 	if (message_read(a, &(struct record){.value = message}, &m, &err) != DEAD_NONE)
 		return message;
 	const bool is_event = m.body != m.doc;
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	if (is_event) {
-		json_put_members(&o, m.doc, (const char *const[]){"data", NULL});
+		json_put_members(&o, m.doc, (const char *const[]){"data", nullptr});
 		json_open(&o, "data", '{');
 	}
 	for (int i = 0; keys[i]; i++)
@@ -407,5 +407,5 @@ struct str message_with_revision(struct arena *a, struct str message, int64_t re
 {
 	const struct str value = arena_int(a, revision);
 
-	return message_with_members(a, message, (const char *const[]){"revision", NULL}, &value);
+	return message_with_members(a, message, (const char *const[]){"revision", nullptr}, &value);
 }

@@ -57,7 +57,7 @@ static const struct schema *member_schema(const struct schema *item, struct str 
 
 static bool has_member(const struct schema *item, struct str name, unsigned types, struct err *err)
 {
-	const struct schema *member = name.p ? member_schema(item, name) : NULL;
+	const struct schema *member = name.p ? member_schema(item, name) : nullptr;
 
 	if (name.p && !member)
 		return reject_step(item, (struct json_step){.key = name}, err);
@@ -144,7 +144,7 @@ static bool has_each(struct json_path path)
 
 static void follow(const struct json_node *node, struct json_path path, struct buf *matches)
 {
-	const struct json_node *next = path.n > 0 ? json_node_step(node, path.step[0]) : NULL;
+	const struct json_node *next = path.n > 0 ? json_node_step(node, path.step[0]) : nullptr;
 
 	if (next) {
 		follow(next, (struct json_path){path.step + 1, path.n - 1}, matches);
@@ -184,7 +184,7 @@ const struct json_node *const *path_scalars(struct arena *a, const struct json_n
 			if (!json_node_is_container(node) && node->kind != JSON_NULL)
 				scalar[(*n)++] = node;
 		if (*n == first)
-			scalar[(*n)++] = NULL;
+			scalar[(*n)++] = nullptr;
 	}
 	return scalar;
 }

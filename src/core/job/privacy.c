@@ -79,7 +79,7 @@ static struct str find_secret(const struct secrets *s, struct str text)
 	for (int i = 0; i < s->n; i++)
 		if (str_find(folded, s->secret[i].folded, 0) >= 0)
 			return s->secret[i].variable;
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 /* ---- masking ---- */
@@ -88,7 +88,7 @@ static struct str find_secret(const struct secrets *s, struct str text)
  * found before any is replaced, because one may contain or overlap another. */
 static const bool *mark_secrets(const struct secrets *s, struct str folded)
 {
-	bool *is_secret = NULL;
+	bool *is_secret = nullptr;
 
 	for (int i = 0; i < s->n; i++) {
 		const struct str secret = s->secret[i].folded;
@@ -285,7 +285,7 @@ static struct str find_declassified(const struct job *before, const struct job *
 		    job_spec_variable(&after->spec, v->typed.name).p)
 			return v->typed.name;
 	}
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 /* Joins the texts that privacy_apply() masks. */

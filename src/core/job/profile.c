@@ -7,11 +7,11 @@
 #include "core/check/schema.h"
 #include "core/job/output.h"
 
-const char *const role_names[] = {"generator", "critic", "refiner", "reader", "tool", NULL};
-const char *const stakes_names[] = {"low", "normal", "high", NULL};
-const char *const language_names[] = {"en", "ja", NULL};
+const char *const role_names[] = {"generator", "critic", "refiner", "reader", "tool", nullptr};
+const char *const stakes_names[] = {"low", "normal", "high", nullptr};
+const char *const language_names[] = {"en", "ja", nullptr};
 const char *const want_names[] = {"draft",    "edits",	"critique", "comparison",
-				  "passages", "defect", "criteria", NULL};
+				  "passages", "defect", "criteria", nullptr};
 
 bool profile_has_role(const struct profile *profile, enum role role)
 {
@@ -77,7 +77,7 @@ bool profile_allows_objections(const struct profile *profile)
 static const struct schema *declared_member(const struct schema *schema, struct str key)
 {
 	const struct schema_member *member = str_row(key, schema->member, schema->n_member);
-	const struct schema *found = member ? member->schema : NULL;
+	const struct schema *found = member ? member->schema : nullptr;
 
 	for (int i = 0; !found && i < schema->n_branch; i++)
 		found = declared_member(schema->branch[i], key);
@@ -86,7 +86,7 @@ static const struct schema *declared_member(const struct schema *schema, struct 
 
 const struct schema *output_member(const struct profile *profile, struct str key)
 {
-	return profile->schema ? declared_member(profile->schema, key) : NULL;
+	return profile->schema ? declared_member(profile->schema, key) : nullptr;
 }
 
 bool output_always_has(const struct profile *profile, struct str field)
@@ -159,7 +159,7 @@ bool profile_fixes(const struct profile *profile, struct str field)
 	       !str_row(field, profile->field, profile->n_field);
 }
 
-const char *const output_format_names[] = {"text", "markdown", NULL};
+const char *const output_format_names[] = {"text", "markdown", nullptr};
 
 static bool is_quote_path(const struct evidence_members *members, struct json_path path)
 {

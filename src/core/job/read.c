@@ -50,7 +50,7 @@ static bool read_subject(struct field_reader *r, const struct field_row *row,
 
 	if (!read_label(r, row, node, member))
 		return false;
-	*key = text_trim(*key).n ? arena_str(r->a, text_trim(*key)) : str_c(NULL);
+	*key = text_trim(*key).n ? arena_str(r->a, text_trim(*key)) : str_c(nullptr);
 	return true;
 }
 
@@ -60,7 +60,7 @@ static bool read_id(struct field_reader *r, const struct field_row *row, const s
 {
 	if (field_is_json_integer(node) && strpbrk(node->text.p, ".eE"))
 		return field_reject(
-			r, node, NULL,
+			r, node, nullptr,
 			"has a decimal point or an exponent; use an integer or a string");
 	return read_label(r, row, node, member);
 }
@@ -114,7 +114,7 @@ static bool read_batch(struct field_reader *r, const struct field_row *row, cons
 		return false;
 	clean.text = content_clean_batch(r->a, node->text);
 	if (!clean.text.n)
-		return field_reject(r, node, NULL, "is blank; name a batch, or omit this field");
+		return field_reject(r, node, nullptr, "is blank; name a batch, or omit this field");
 	return as_text.read(r, row, &clean, member); /* normalization can make it longer */
 }
 
@@ -250,7 +250,7 @@ static struct str value_of(struct job *job, struct str name, struct str text, st
 		return text;
 	if (text.n && text_trim(text).n)
 		null[job->n_null++] = (struct variable){.name = name, .value = text};
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 void job_set_locale(struct job *job, const struct locale *locale)
@@ -293,7 +293,7 @@ static struct str object_text(struct arena *a, const struct json *value)
 	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
 
 	if (json_kind(value) != JSON_OBJECT)
-		return str_c(NULL);
+		return str_c(nullptr);
 	json_print(value, &text);
 	return arena_take(a, &text);
 }
@@ -349,7 +349,7 @@ static enum dead_reason finish_job(struct arena *a, const struct message *messag
 			      "names that begin with \"" EVALUATION_PREFIX
 			      "\" are reserved for evaluations; choose another");
 	if (!job->profile_version)
-		job->profile_arm = str_c(NULL);
+		job->profile_arm = str_c(nullptr);
 	job->has_stakes = message_has(message->body, "stakes");
 	job->asks_high_stakes = job->has_stakes && job->stakes == STAKES_HIGH;
 	job->has_batch_api = message_has(message->body, "batch_api");
@@ -392,9 +392,9 @@ static enum dead_reason read_record(struct arena *a, const struct record *record
 	if (reason == DEAD_NONE)
 		reason = read_identity(a, &message, &body, err);
 	else /* so that the dead letter can be found by its id */
-		(void)read_identity(a, &message, &body, NULL);
+		(void)read_identity(a, &message, &body, nullptr);
 	if (reason == DEAD_NONE)
-		reason = finish_job(a, &message, &body, stored != NULL, err);
+		reason = finish_job(a, &message, &body, stored != nullptr, err);
 	/* The jobs that `rerun` made in 0.1.0 have this member, and must still load. */
 	if (reason == DEAD_NONE && body.replaces.p && !stored)
 		reason = ERR_IN(err, DEAD_out_of_range, "replaces",
@@ -409,7 +409,7 @@ static enum dead_reason read_record(struct arena *a, const struct record *record
 enum dead_reason job_read(struct arena *a, const struct record *record, struct job *out,
 			  struct err *err)
 {
-	return read_record(a, record, NULL, out, err);
+	return read_record(a, record, nullptr, out, err);
 }
 
 enum dead_reason job_read_stored(struct arena *a, const struct stored_job *stored, struct job *out,
@@ -425,7 +425,7 @@ enum dead_reason job_read_stored(struct arena *a, const struct stored_job *store
 	out->today = arena_str(a, stored->today);
 	out->is_held = stored->is_held;
 	out->failed_spot_check = stored->failed_spot_check;
-	out->is_evaluation = stored->evaluation_batch.p != NULL;
+	out->is_evaluation = stored->evaluation_batch.p != nullptr;
 	if (out->is_evaluation) /* its message names the baseline */
 		out->batch = arena_str(a, stored->evaluation_batch);
 	memcpy(out->salt, stored->salt, SALT_BYTES);

@@ -31,7 +31,7 @@ const struct check *screening_check(const struct screening *s, int i)
 
 	if (own < 0)
 		return &s->profile->check[i];
-	return own < s->job->spec.n_check ? &s->job->spec.check[own] : NULL;
+	return own < s->job->spec.n_check ? &s->job->spec.check[own] : nullptr;
 }
 
 /* Whether @field is @outer, or a path below it. */

@@ -114,7 +114,7 @@ static void put_items(struct selection *s, const struct declaration *list, const
 				   &(struct scope){list->name, list->member, list->n_member, match},
 				   item);
 		else
-			put_unchanged(s, NULL, item);
+			put_unchanged(s, nullptr, item);
 	}
 	json_close(&s->out, ']');
 }
@@ -122,7 +122,7 @@ static void put_items(struct selection *s, const struct declaration *list, const
 /* A CSV cell holds a list as JSON text. */
 static void put_list(struct selection *s, const struct declaration *list, const struct json *value)
 {
-	struct json *parsed = NULL;
+	struct json *parsed = nullptr;
 	struct err unused;
 
 	if (json_kind(value) == JSON_STRING &&
@@ -163,7 +163,7 @@ static void put_string(struct selection *s, const char *key, const struct json *
 static void put_object(struct selection *s, const struct scope *scope, const struct json *object)
 {
 	match_members(s, scope, STR_OF(""), object);
-	json_open(&s->out, NULL, '{');
+	json_open(&s->out, nullptr, '{');
 	for (int i = 0; i < scope->n; i++) {
 		const struct declaration *declaration = &scope->declaration[i];
 		const struct match *match = &scope->match[i];
@@ -188,7 +188,7 @@ static void put_object(struct selection *s, const struct scope *scope, const str
 /* `erase` searches the whole job for an address, so the first one of a list can stand for all. */
 static struct str first_address(struct arena *a, const struct json *value)
 {
-	struct json *parsed = NULL;
+	struct json *parsed = nullptr;
 	struct str address;
 	struct err unused;
 
@@ -200,7 +200,7 @@ static struct str first_address(struct arena *a, const struct json *value)
 						  : value);
 
 	json_free(parsed);
-	return value_next_address(&text, &address) ? address : str_c(NULL);
+	return value_next_address(&text, &address) ? address : str_c(nullptr);
 }
 
 static void set_data_subject(struct arena *a, struct job *job, const struct profile *profile,
@@ -227,7 +227,7 @@ static void replace_variables(struct arena *a, struct job *job, const struct sel
 	job->n_ignored = s->n_ignored;
 	job->originals = arena_str(a, buf_view(s->out.buf));
 	job->payload = message_with_members(
-		a, job->payload, (const char *const[]){"variables", NULL}, &job->originals);
+		a, job->payload, (const char *const[]){"variables", nullptr}, &job->originals);
 	job->is_payload_rewritten = true;
 }
 

@@ -29,7 +29,7 @@ static void mark_evidence(const struct json_node *root, const struct check *chec
 struct draft_values draft_values_of(struct arena *a, const struct profile *profile,
 				    const struct job_spec *spec, const struct answer *draft)
 {
-	struct draft_values v = {a, profile, draft, output_markdown_parts(a, profile, draft, NULL),
+	struct draft_values v = {a, profile, draft, output_markdown_parts(a, profile, draft, nullptr),
 				 .root = fields_root(draft->field, draft->n_field)};
 
 	if (!v.root)
@@ -119,7 +119,7 @@ static struct selection join(const struct draft_values *v, const struct json_nod
 bool check_reads_quotations(const struct check *check)
 {
 	static const char *const types[] = {
-		"characters", "words", "must_include", "forbidden", "regex", "urls", NULL};
+		"characters", "words", "must_include", "forbidden", "regex", "urls", nullptr};
 
 	return str_among(str_c(check->type->name), types) >= 0;
 }
@@ -163,7 +163,7 @@ static void mark_exempt(const struct draft_values *v, const struct check *check,
 struct selection selection_of_matches(const struct draft_values *v, const struct check *check,
 				      struct path_matches all)
 {
-	bool *is_exempt = NULL;
+	bool *is_exempt = nullptr;
 	int n_max = 0, n = 0;
 
 	if (grounding_exempt_fields(check).n > 0) {
@@ -178,7 +178,7 @@ struct selection selection_of_matches(const struct draft_values *v, const struct
 	for (const struct path_match *m = all.item; m < all.item + all.n; m++)
 		for (const struct json_node *node = m->node;
 		     !m->missing.n && node < m->node + m->node->size; node++)
-			if (is_read(v, check, node, check->field.p ? m->node : NULL) &&
+			if (is_read(v, check, node, check->field.p ? m->node : nullptr) &&
 			    !(is_exempt && is_exempt[node - v->root]))
 				value[n++] = node;
 	return join(v, value, n, check->type->reads_data);
@@ -190,7 +190,7 @@ struct selection selection_of_figures(struct arena *a, const struct profile *pro
 	const struct draft_values v = draft_values_of(a, profile, &job->spec, draft);
 
 	if (!v.root)
-		return selection_of_field(&v, NULL);
+		return selection_of_field(&v, nullptr);
 	const struct json_node **value = arena_array(a, const struct json_node *, v.root->size);
 	bool *is_exempt = arena_array(a, bool, v.root->size);
 	int n = 0;
@@ -200,7 +200,7 @@ struct selection selection_of_figures(struct arena *a, const struct profile *pro
 	for (int i = 0; i < job->spec.n_check; i++)
 		mark_exempt(&v, &job->spec.check[i], is_exempt);
 	for (int i = 0; i < v.root->size; i++)
-		if (!is_exempt[i] && is_read(&v, NULL, &v.root[i], NULL))
+		if (!is_exempt[i] && is_read(&v, nullptr, &v.root[i], nullptr))
 			value[n++] = &v.root[i];
 	return join(&v, value, n, true);
 }

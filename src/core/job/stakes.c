@@ -16,7 +16,7 @@ enum { CAUSE_BYTES_MAX = 1 << 16 };
 /* ---- causes ---- */
 
 #define X(code) #code,
-static const char *const code_names[] = {"", STAKES_CODES(X) NULL};
+static const char *const code_names[] = {"", STAKES_CODES(X) nullptr};
 #undef X
 
 struct str stakes_cause_text(struct arena *a, struct stakes_cause cause)
@@ -52,18 +52,18 @@ struct str stakes_cause_text(struct arena *a, struct stakes_cause cause)
 	case STAKES_BY_quoted_link:
 		return STR_OF("a link from inside a variable");
 	}
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 struct str stakes_cause_json(struct arena *a, struct stakes_cause cause)
 {
 	if (!cause.code)
-		return str_c(NULL);
+		return str_c(nullptr);
 
 	struct buf text = BUF(CAUSE_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "code", str_c(code_names[cause.code]));
 	if (cause.code >= STAKES_BY_rule && cause.code <= STAKES_BY_not_a_number)
 		json_put_int(&o, "rule_no", cause.rule_no);
@@ -92,7 +92,7 @@ static void set_stakes(struct arena *a, struct job *job, enum stakes stakes,
 {
 	job->stakes = stakes;
 	job->stakes_source = stakes_cause_text(a, cause);
-	job->stakes_cause = stakes == STAKES_HIGH ? stakes_cause_json(a, cause) : str_c(NULL);
+	job->stakes_cause = stakes == STAKES_HIGH ? stakes_cause_json(a, cause) : str_c(nullptr);
 }
 
 /* ---- the stakes of a job ---- */
@@ -213,7 +213,7 @@ const struct stakes_rule *stakes_raised_by(const struct job *job, const struct p
 					   const struct answer *draft)
 {
 	struct arena *scratch = arena_new();
-	const struct stakes_rule *highest = NULL;
+	const struct stakes_rule *highest = nullptr;
 
 	for (int i = 0; i < profile->n_stakes_rule; i++) {
 		const struct stakes_rule *rule = &profile->stakes_rule[i];

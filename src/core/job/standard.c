@@ -54,7 +54,7 @@ static struct str find_unsafe_value(struct arena *a, const struct job *job,
 	arena_free(s.scratch);
 	if (reason != DEAD_NONE)
 		return unprintable(a, str_sub(err_place(&err), prefix.n, sizeof(err.text)));
-	return doubt.why ? unprintable(a, doubt.variable) : str_c(NULL);
+	return doubt.why ? unprintable(a, doubt.variable) : str_c(nullptr);
 }
 
 /* Returns a copy of @job whose values are masked as they are for models, which may see a draft. */
@@ -88,7 +88,7 @@ static const struct answer *fill(struct arena *a, const struct job *job,
 
 		part[i] = render_frame(a, profile, &masked, field[i], template).after;
 		if (!part[i].p)
-			return NULL;
+			return nullptr;
 		part[i] = str_trim(part[i]);
 		*is_whole &= text_trim(part[i]).n > 0;
 	}
@@ -114,7 +114,7 @@ const struct standard_condition *standard_unmet_condition(const struct job *job,
 	for (int i = 0; standard && i < standard->n_when; i++)
 		if (!condition_test(job, standard->when[i].variable, &standard->when[i].test).all)
 			return &standard->when[i];
-	return NULL;
+	return nullptr;
 }
 
 /* Returns the absent string if the rule chooses the job. */
@@ -131,7 +131,7 @@ static struct str find_exception(struct arena *a, const struct job *job,
 	for (int i = 0; i < standard->n_draft; i++)
 		if (!has_language(&standard->draft[i].text, job, profile))
 			return STR_OF("language");
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 struct str standard_fill(struct arena *a, struct job *job, const struct profile *profile)

@@ -37,7 +37,7 @@ struct str output_template(const struct profile *profile, const struct job *job,
 {
 	const struct field_template *t = str_row(field, profile->template, profile->n_template);
 
-	return t ? localized_text(&t->text, job->spec.locale) : str_c(NULL);
+	return t ? localized_text(&t->text, job->spec.locale) : str_c(nullptr);
 }
 
 static const struct localized *texts_of(const struct profile *profile, struct str field)

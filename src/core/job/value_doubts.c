@@ -103,11 +103,11 @@ struct str value_doubts_with_member(struct arena *a, struct str message, const c
 
 	if (!items.n)
 		return message;
-	json_put_strs(&(struct json_out){.buf = &list}, NULL, items.text, items.n);
+	json_put_strs(&(struct json_out){.buf = &list}, nullptr, items.text, items.n);
 
 	const struct str value = arena_take(a, &list);
 
-	return message_with_members(a, message, (const char *const[]){member, NULL}, &value);
+	return message_with_members(a, message, (const char *const[]){member, nullptr}, &value);
 }
 
 static bool is_order_of(struct str order, struct str variable)
@@ -137,7 +137,7 @@ struct str value_doubts_take_orders(struct arena *a, const struct job *job, cons
 		return job->payload;
 	return value_doubts_with_member(
 		a,
-		message_with_members(a, job->payload, (const char *const[]){ORDERS_MEMBER, NULL},
+		message_with_members(a, job->payload, (const char *const[]){ORDERS_MEMBER, nullptr},
 				     &(struct str){0}),
 		ORDERS_MEMBER, (struct texts){order, n});
 }

@@ -76,7 +76,7 @@ struct answer answer_edit_parts(struct arena *a, const struct answer *text, part
 	struct str name[FIELDS_MAX], part[FIELDS_MAX];
 
 	if (root)
-		return answer_of_json(a, NULL, edited_json(a, root, edit, owner));
+		return answer_of_json(a, nullptr, edited_json(a, root, edit, owner));
 	if (!text->n_field)
 		part[0] = edit(a, owner, text->text, 0);
 	for (int i = 0; i < text->n_field; i++) {

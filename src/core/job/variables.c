@@ -62,7 +62,7 @@ static struct str stem_of(const struct declaration *declaration)
 	static const char *const suffixes[] = {
 		"inminorunits", "minorunits", "minorunit", "inminor", "minor",	  "incents",
 		"cents",	"incent",     "cent",	   "inpence", "pence",	  "pennies",
-		"centimes",	"centavos",   "paise",	   "rappen",  "subunits", NULL};
+		"centimes",	"centavos",   "paise",	   "rappen",  "subunits", nullptr};
 	const struct str name = declaration->name;
 	const bool is_plain_list = declaration->n_member && !declaration->member[0].name.n;
 
@@ -302,7 +302,7 @@ static enum dead_reason collect(struct arena *a, struct job *job, const struct p
 				struct err *err)
 {
 	struct collector c = {a, job, BUF(MESSAGE_BYTES_MAX), BUF(MESSAGE_BYTES_MAX), .err = err};
-	struct json *variables = NULL;
+	struct json *variables = nullptr;
 
 	if (job->originals.p && json_read_exact(job->originals, &variables, err) != JSON_OK)
 		return DEAD_not_json;
@@ -329,7 +329,7 @@ static enum dead_reason find_reference(struct arena *a, const struct job *job,
 				       struct str *out, struct err *err)
 {
 	const struct str own = user->typed.name;
-	const struct job_variable *found = NULL;
+	const struct job_variable *found = nullptr;
 
 	if (!name.p)
 		return DEAD_NONE;
@@ -487,7 +487,7 @@ struct str variables_formatted_json(struct arena *a, const struct job *job)
 	struct json_out o = {.buf = &text};
 
 	if (has_region_of_profile(&job->spec)) {
-		json_open(&o, NULL, '{');
+		json_open(&o, nullptr, '{');
 		json_put_strs(&o, LOCALE_KEY, &job->spec.locale, 1);
 	}
 	for (int i = 0; i < job->n_variable; i++) {
@@ -497,12 +497,12 @@ struct str variables_formatted_json(struct arena *a, const struct job *job)
 		if (!v->exact.p && str_eq(v->value, job->variable[i].original))
 			continue;
 		if (!text.n)
-			json_open(&o, NULL, '{');
+			json_open(&o, nullptr, '{');
 		json_put_strs(&o, v->name.p, parts,
-			      1 + (v->exact.p != NULL) + (parts[STORED_UNIT].p != NULL));
+			      1 + (v->exact.p != nullptr) + (parts[STORED_UNIT].p != nullptr));
 	}
 	if (!text.n)
-		return str_c(NULL);
+		return str_c(nullptr);
 	json_close(&o, '}');
 	return arena_take(a, &text);
 }
@@ -528,7 +528,7 @@ struct str variables_contacts(struct arena *a, const struct job *job)
 			*first = value;
 	}
 	if (!name.n && !email.n)
-		return str_c(NULL);
+		return str_c(nullptr);
 	return arena_printf(a, "%.*s\n%.*s%s", STR_ARG(name), STR_ARG(email),
 			    arena_take(a, &others).p);
 }
@@ -542,7 +542,7 @@ static struct str identifier_of(const struct variable *v)
 		return str_sub(v->value, str_starts(v->value, "#"), v->value.n);
 	if (v->type == VARIABLE_NUMBER && v->exact.n >= DIGITS_MIN && !str_has(v->exact, "."))
 		return v->exact;
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 struct str variables_search_lines(struct arena *a, const struct job *job)
@@ -567,7 +567,7 @@ struct str variables_stored_part(struct arena *a, const struct json *parts, size
 {
 	return json_kind(parts) == JSON_ARRAY && i < json_size(parts)
 		       ? content_text(a, json_item(parts, i))
-		       : str_c(NULL);
+		       : str_c(nullptr);
 }
 
 static bool restore_value(struct arena *a, struct job_variable *variable, const struct json *parts)
@@ -594,7 +594,7 @@ enum dead_reason variables_restore(struct arena *a, struct job *job, const struc
 				   struct str formatted, struct err *err)
 {
 	enum dead_reason reason = collect(a, job, profile, err);
-	struct json *stored = NULL;
+	struct json *stored = nullptr;
 
 	if (reason == DEAD_NONE && formatted.p && json_read(formatted, &stored, err) != JSON_OK)
 		return DEAD_not_json;

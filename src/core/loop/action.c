@@ -144,7 +144,7 @@ static void end_with(struct loop *loop, struct finish finish)
 	if (finish.draft_no >= 0)
 		history_restore_sources(&loop->history, &loop->history.draft[finish.draft_no]);
 	loop->is_open = false;
-	loop->out->call = NULL;
+	loop->out->call = nullptr;
 	loop->out->finished = true;
 	loop->out->finish = finish;
 }

@@ -256,7 +256,7 @@ static struct str output_cap_name(const struct history *history, const struct ca
 		return model_setting(history, call->model, "max_output_tokens",
 				     call->model->max_output_tokens);
 	default:
-		return call->role == ROLE_READER ? str_c(NULL) : profile_output_cap(history, call);
+		return call->role == ROLE_READER ? str_c(nullptr) : profile_output_cap(history, call);
 	}
 }
 
@@ -311,5 +311,5 @@ struct str cap_name(const struct history *history, enum stop_reason reason, cons
 	if (reason == STOP_request_failed && timed_out(last, input))
 		return model_setting(history, last->model, "timeout_ms",
 				     model_timeout_ms(last->model));
-	return str_c(NULL);
+	return str_c(nullptr);
 }

@@ -49,7 +49,7 @@ void charge_ahead(const struct history *history, int64_t at_ms, struct call *cal
 					.draft_no = no,
 					.nonce = call->nonce};
 
-		reserve(history, at_ms, tokens, micro_usd, &critique, NULL);
+		reserve(history, at_ms, tokens, micro_usd, &critique, nullptr);
 		call->ahead_tokens = MAX(call->ahead_tokens, critique.reserve_tokens);
 		call->ahead_micro_usd = MAX(call->ahead_micro_usd, critique.reserve_micro_usd);
 	}

@@ -24,8 +24,8 @@ static const struct {
 static bool read_comparison(struct arena *a, const struct json *object, const struct nonce *nonce,
 			    struct comparison *out, struct err *err)
 {
-	static const char *const keys[] = {"nonce", "reasons", "better", NULL};
-	struct str better, reasons = {NULL, 0};
+	static const char *const keys[] = {"nonce", "reasons", "better", nullptr};
+	struct str better, reasons = {nullptr, 0};
 
 	if (!json_get_str(object, "better", &better))
 		return format_wrong_type(object, "better", "a string", err);
@@ -122,5 +122,5 @@ const char *compare_explain(struct str reason)
 	for (size_t i = 0; i < ARRAY_LEN(choices); i++)
 		if (str_is(reason, choices[i].reason))
 			return choices[i].sentence;
-	return NULL;
+	return nullptr;
 }

@@ -15,7 +15,7 @@ const struct issue *objection_issue(const struct history *history,
 			    !issue_is_ruling(history, &critique->issue[i]))
 				return &critique->issue[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 static bool has_cleared_dispute(const struct history *history, const struct critique *critique,

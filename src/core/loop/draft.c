@@ -86,5 +86,5 @@ const struct check_result *draft_failed_formulas(const struct draft *draft)
 	for (const struct check_result *r = draft->result; r < draft->result + draft->n_result; r++)
 		if (r->status == CHECK_FAILED && r->check->type->takes_formulas)
 			return r;
-	return NULL;
+	return nullptr;
 }

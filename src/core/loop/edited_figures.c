@@ -145,7 +145,7 @@ static struct figures misplaced_in(const struct history *history, const struct d
 				  .evidence = history->evidence,
 				  .derived = DERIVED_RECORDED,
 				  .calculations = edit->calculations,
-				  .own_view = shown->selection.markdown.n ? &shown->view : NULL};
+				  .own_view = shown->selection.markdown.n ? &shown->view : nullptr};
 
 	if (history->job->kept)
 		checked.confirmed = history->job->kept->confirmed_figures;
@@ -168,7 +168,7 @@ static struct draft_figures with_misplaced(struct arena *a, struct draft_figures
 			figure[n++] = all.figure[next++];
 		if (n == 0 || span_overlap(figure[n - 1].span, f->span).n <= 0)
 			figure[n++] = (struct draft_figure){.span = f->span, .value = f->value};
-		figure[n - 1].source = str_c(NULL);
+		figure[n - 1].source = str_c(nullptr);
 		figure[n - 1].is_misplaced = true;
 		figure[n - 1].needs_confirmation = !figure[n - 1].has_failed;
 	}
@@ -210,7 +210,7 @@ struct draft_figures edited_figures(const struct history *history, const struct 
 	while (next < edit->figures.n)
 		figure[n++] = checked[next++];
 	for (struct draft_figure *f = figure; f < figure + n; f++) {
-		const struct earlier *earlier = f->source.p ? NULL : find(before, f->value);
+		const struct earlier *earlier = f->source.p ? nullptr : find(before, f->value);
 
 		if (earlier)
 			f->draft_text = earlier->text;

@@ -147,12 +147,12 @@ struct str figures_json(struct arena *a, const struct draft_figures *all, struct
 	struct json_out o = {.buf = &json};
 
 	if (all->n == 0)
-		return str_c(NULL);
-	json_open(&o, NULL, '[');
+		return str_c(nullptr);
+	json_open(&o, nullptr, '[');
 	for (const struct draft_figure *f = all->figure; f < all->figure + all->n; f++) {
 		const struct value_place place = fields_place(root, f->span);
 
-		json_open(&o, NULL, '{');
+		json_open(&o, nullptr, '{');
 		figure_put(&o, f, text);
 		json_put_optional(&o, "field", place.field);
 		if (root)
@@ -177,7 +177,7 @@ void calculations_put(struct json_out *o, const struct calculations *all)
 		return;
 	json_open(o, "calculations", '[');
 	for (const struct calculation *c = all->item; c < all->item + all->n; c++) {
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_str(o, "figure", c->figure);
 		json_put_str(o, "formula", c->formula);
 		json_put_int(o, "age", c->age);
@@ -205,12 +205,12 @@ static struct texts proofs_of(struct arena *a, struct str column)
 struct calculations calculations_of_draft(struct arena *a, struct str results, struct str figures)
 {
 	struct json *checks = json_or_null(results);
-	const struct json *list = NULL;
+	const struct json *list = nullptr;
 
 	for (size_t i = 0; !list && i < json_size(checks); i++)
 		list = json_get(json_item(checks, i), "calculations");
 
-	const bool are_required = list != NULL;
+	const bool are_required = list != nullptr;
 	const int n = (int)json_size(list);
 	struct calculation *item = arena_array(a, struct calculation, n);
 
@@ -253,10 +253,10 @@ struct str accounts_json(struct arena *a, const struct account *account, int n)
 	struct json_out o = {.buf = &json};
 
 	if (n == 0)
-		return str_c(NULL);
-	json_open(&o, NULL, '[');
+		return str_c(nullptr);
+	json_open(&o, nullptr, '[');
 	for (int i = 0; i < n; i++) {
-		json_open(&o, NULL, '{');
+		json_open(&o, nullptr, '{');
 		json_put_int(&o, "figure", i + 1);
 		json_put_str(&o, "derivation", account[i].derivation);
 		json_put_bool(&o, "supported", account[i].supported);

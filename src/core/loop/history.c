@@ -71,7 +71,7 @@ const struct draft *history_add_draft(struct history *history, const struct draf
 		draft->writers_job = history->job;
 	else
 		draft->writers_job =
-			draft->from < 0 ? NULL : history->draft[draft->from].writers_job;
+			draft->from < 0 ? nullptr : history->draft[draft->from].writers_job;
 	if (draft->from >= 0 && !draft->rewritten && draft->figures.n_derived > 0)
 		carry_accounts(history, draft);
 	objections_follow(history, draft);
@@ -84,7 +84,7 @@ static const struct critique *find_critique(const struct history *history, int d
 	for (int i = history->n_critique - 1; i >= 0; i--)
 		if (history->critique[i].draft_no == draft_no && history->critique[i].valid)
 			return &history->critique[i];
-	return NULL;
+	return nullptr;
 }
 
 /* A critic may give a high score to a draft even though it rejects a figure or a passage. */
@@ -100,7 +100,7 @@ static int64_t ranking_score(const struct history *history, const struct draft *
 
 int history_best_draft(const struct history *history)
 {
-	const struct draft *best = NULL;
+	const struct draft *best = nullptr;
 
 	for (int i = 0; i < history->n_draft; i++) {
 		const struct draft *draft = &history->draft[i];
@@ -149,7 +149,7 @@ const struct critique *history_tool_results(const struct history *history, int d
 	while (first + *n < history->n_tool_result &&
 	       history->tool_result[first + *n].draft_no == draft_no)
 		++*n;
-	return *n > 0 ? &history->tool_result[first] : NULL;
+	return *n > 0 ? &history->tool_result[first] : nullptr;
 }
 
 int history_findings(const struct history *history, int draft_no, int64_t severity,
@@ -286,7 +286,7 @@ const struct issue *history_actionable(const struct history *history, int draft_
 	const int64_t threshold = history->profile->severity_threshold;
 	const struct draft *draft = &history->draft[draft_no];
 	const struct critique *critique = history_critique_of(history, draft_no);
-	const int n_found = history_findings(history, draft_no, threshold, NULL);
+	const int n_found = history_findings(history, draft_no, threshold, nullptr);
 	const struct passage_list wrong = passages_ruled_wrong(history, draft_no);
 	struct issue *all = arena_array(history->arena, struct issue,
 					history->job->n_issue + draft->n_result + n_found +

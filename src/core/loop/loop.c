@@ -108,7 +108,7 @@ static void assess_draft(struct loop *loop, const struct draft *draft)
 	history_tool_results(history, draft->no, &n_done);
 
 	const bool has_findings =
-		history_findings(history, draft->no, profile->severity_threshold, NULL) > 0;
+		history_findings(history, draft->no, profile->severity_threshold, nullptr) > 0;
 
 	if (draft->n_hard_failed > 0 && profile->mode != MODE_ONESHOT) {
 		repair(loop, draft);
@@ -152,7 +152,7 @@ static bool would_lose_edit(const struct loop *loop, const struct refinement *pl
 static void repair(struct loop *loop, const struct draft *draft)
 {
 	struct history *history = &loop->history;
-	struct refinement *plan = may_repair(history) ? repair_plan(history, draft) : NULL;
+	struct refinement *plan = may_repair(history) ? repair_plan(history, draft) : nullptr;
 
 	if (!plan || would_lose_edit(loop, plan)) {
 		loop_finish(loop, STOP_checks_failed, draft->no);
@@ -372,7 +372,7 @@ static void end_with_kept_text(struct loop *loop, const struct draft *draft)
 					      .draft_no = draft->no});
 	else if (loop->kept_goes == KEPT_TO_REVIEW)
 		loop_return_to_review(loop, draft->no);
-	else if (history_findings(history, draft->no, profile->severity_threshold, NULL) > 0)
+	else if (history_findings(history, draft->no, profile->severity_threshold, nullptr) > 0)
 		loop_finish(loop, STOP_checks_failed, draft->no);
 	else
 		loop_accept(loop, STOP_kept, draft);
@@ -436,7 +436,7 @@ static bool passes_gate(const struct loop *loop, const struct draft *draft)
 	       stakes_of_draft(history->job, profile, &answer) == STAKES_LOW &&
 	       draft->confidence_permille >= profile->gate_permille && draft->n_failed == 0 &&
 	       draft->figures.n_derived == 0 &&
-	       history_findings(history, draft->no, ISSUE_SEVERITY_MIN, NULL) == 0;
+	       history_findings(history, draft->no, ISSUE_SEVERITY_MIN, nullptr) == 0;
 }
 
 /* Continues with the better candidate, or calls the critic to compare them. */
@@ -516,7 +516,7 @@ static void continue_reading(struct loop *loop)
 		return;
 	}
 	loop->out->excerpts = loop->history.job->spec.excerpts;
-	loop->waiting.model = NULL; /* it may have changed since */
+	loop->waiting.model = nullptr; /* it may have changed since */
 
 	const enum stop_reason reason = loop_try_call(loop, loop->waiting);
 
@@ -659,7 +659,7 @@ static void on_cut_string(struct loop *loop, const struct call *call)
 	struct call first = *call;
 	struct defects defects = call->defects;
 
-	loop->out->refinement = NULL;
+	loop->out->refinement = nullptr;
 	first.is_repeat = false;
 	defects.kinds |= loop->parsed.defects.kinds;
 	defects.detail[DEFECT_FORMAT] = loop->parsed.defects.detail[DEFECT_FORMAT];
@@ -900,7 +900,7 @@ void loop_use_memo(struct loop *loop, struct memo *memo)
 
 const struct call *loop_open(const struct loop *loop)
 {
-	return loop->is_open ? &loop->open : NULL;
+	return loop->is_open ? &loop->open : nullptr;
 }
 
 bool loop_is_for_another_call(const struct loop *loop, const struct response *response)

@@ -9,8 +9,8 @@
 
 #include <stdlib.h>
 
-const char *const objection_kind_names[] = {"dispute", "question", NULL};
-const char *const ruling_kind_names[] = {"cleared", "wrong", "outweighed", NULL};
+const char *const objection_kind_names[] = {"dispute", "question", nullptr};
+const char *const ruling_kind_names[] = {"cleared", "wrong", "outweighed", nullptr};
 
 /* ---- places ---- */
 
@@ -63,13 +63,13 @@ static const struct ruling *find_ruling(const struct critique *critique,
 	for (int i = 0; i < critique->n_ruling; i++)
 		if (critique->ruling[i].passage.objection->no == objection->no)
 			return &critique->ruling[i];
-	return NULL;
+	return nullptr;
 }
 
 const struct ruling *objection_ruling(const struct history *history,
 				      const struct objection *objection)
 {
-	const struct ruling *decisive = NULL;
+	const struct ruling *decisive = nullptr;
 
 	for (int i = 0; i < history->n_critique; i++) {
 		const struct ruling *ruling = find_ruling(&history->critique[i], objection);
@@ -94,7 +94,7 @@ static const struct ruling *ruling_for(const struct history *history,
 		if (ruling && (n_since == 0 || (n_since > 0 && ruling->kind == RULING_cleared)))
 			return ruling;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* ---- open objections ---- */

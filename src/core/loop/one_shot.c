@@ -38,7 +38,7 @@ static bool passes_tools(const struct history *history, const struct draft *draf
 	if (history->choice && history->choice->draft_no != draft->no)
 		return true;
 	return n == profile->n_tool && (n == 0 || result[n - 1].valid) &&
-	       history_findings(history, draft->no, profile->severity_threshold, NULL) == 0;
+	       history_findings(history, draft->no, profile->severity_threshold, nullptr) == 0;
 }
 
 bool one_shot_accepts(const struct history *history, const struct draft *draft)

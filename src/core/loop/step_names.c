@@ -4,7 +4,7 @@
 #include "core/loop/step.h"
 
 #define X(name) #name,
-const char *const input_names[] = {INPUTS(X) NULL};
+const char *const input_names[] = {INPUTS(X) nullptr};
 #undef X
 
 enum input_type input_read(struct str name)
@@ -14,10 +14,10 @@ enum input_type input_read(struct str name)
 	return type < 0 ? N_INPUT_TYPES : (enum input_type)type;
 }
 
-const char *const better_names[] = {"invalid", "first", "second", "tie", NULL};
+const char *const better_names[] = {"invalid", "first", "second", "tie", nullptr};
 
 const char *const origin_names[] = {"generated", "supplied",	"standard", "kept",
-				    "repaired",	 "regenerated", "refined",  NULL};
+				    "repaired",	 "regenerated", "refined",  nullptr};
 
 struct str step_action(struct arena *a, const struct loop_output *out)
 {

@@ -4,8 +4,8 @@
 #include "core/loop/stop_reason.h"
 
 #define X(name, ...) #name,
-const char *const outcome_names[] = {OUTCOMES(X) NULL};
-const char *const stop_reason_names[] = {STOP_REASONS(X) NULL};
+const char *const outcome_names[] = {OUTCOMES(X) nullptr};
+const char *const stop_reason_names[] = {STOP_REASONS(X) nullptr};
 #undef X
 
 enum outcome stop_reason_outcome(enum stop_reason reason)

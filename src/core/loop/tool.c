@@ -55,7 +55,7 @@ static bool read_text(struct arena *a, const struct json *finding, const char *k
 {
 	const struct json *value = json_get(finding, key);
 
-	*out = (struct str){NULL, 0};
+	*out = (struct str){nullptr, 0};
 	if (!value || (json_kind(value) == JSON_STRING && !json_str(value).n))
 		return true;
 	if (json_kind(value) != JSON_STRING)
@@ -76,7 +76,7 @@ static bool read_finding(struct arena *a, const struct tool *tool, const struct 
 	    !json_get_int(finding, "severity", ISSUE_SEVERITY_MIN, ISSUE_SEVERITY_MAX,
 			  &out->severity))
 		return false;
-	if ((out->suggestion.p != NULL) == (message.p != NULL))
+	if ((out->suggestion.p != nullptr) == (message.p != nullptr))
 		return false;
 	if (message.p)
 		out->suggestion = message;
@@ -113,7 +113,7 @@ static bool read_findings(struct arena *a, const struct tool *tool, const struct
 void tool_read_findings(struct arena *a, const struct tool *tool, struct str answer,
 			struct str draft, struct critique *out)
 {
-	struct json *in = NULL;
+	struct json *in = nullptr;
 	struct err err = {0};
 
 	*out = (struct critique){.valid = true, .tool = tool->name, .score = -1};

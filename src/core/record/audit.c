@@ -188,7 +188,7 @@ static const uint8_t *check_output(struct audit *audit, const uint8_t *previous)
 	audit->n_output = 1;
 	if (!audit->rows->n_output) {
 		report(audit, ROW_NULL, &output_table, DELETED);
-		return NULL;
+		return nullptr;
 	}
 	check_seal(audit, ROW_NULL, &output_table, output, output->seal);
 	check_hash(audit, ROW_NULL, &output_table, output, previous, output->hash);
@@ -220,7 +220,7 @@ static void check_steps(struct audit *audit)
 	const struct audit_rows *rows = audit->rows;
 	const uint8_t *previous = rows->job->hash;
 	int64_t next_no = 0;
-	const struct step_row *finish = NULL;
+	const struct step_row *finish = nullptr;
 
 	for (const struct step_row *step = rows->step; step < rows->step + rows->n_step; step++) {
 		if (finish || step->step_no < next_no) {
@@ -307,14 +307,14 @@ static void check_events(const struct audit *audit, const uint8_t *previous)
 		if (!follows_erasure(audit, event))
 			check_seal(audit, ROW_NULL, &outbox_table, event, event->seal);
 		if (event_is_early(event->kind))
-			check_hash(audit, ROW_NULL, &outbox_table, event, NULL, event->hash);
+			check_hash(audit, ROW_NULL, &outbox_table, event, nullptr, event->hash);
 		else if (previous)
 			check_hash(audit, ROW_NULL, &outbox_table, event, previous, event->hash);
 		else
 			report(audit, ROW_NULL, &outbox_table, "the event has no matching outcome");
 	}
 	for (int i = 0; i < rows->n_sent; i++)
-		check_hash(audit, ROW_NULL, &sent_table, &rows->sent[i], NULL, rows->sent[i].hash);
+		check_hash(audit, ROW_NULL, &sent_table, &rows->sent[i], nullptr, rows->sent[i].hash);
 }
 
 static void check_dead_letter(struct audit *audit)
@@ -323,7 +323,7 @@ static void check_dead_letter(struct audit *audit)
 
 	audit->salt = dead_letter->salt;
 	check_seal(audit, ROW_NULL, &dead_letter_table, dead_letter, dead_letter->seal);
-	check_hash(audit, ROW_NULL, &dead_letter_table, dead_letter, NULL, dead_letter->hash);
+	check_hash(audit, ROW_NULL, &dead_letter_table, dead_letter, nullptr, dead_letter->hash);
 	check_events(audit, dead_letter->hash);
 	if (!audit->rows->n_outbox && !audit->rows->month_is_dropped)
 		report(audit, ROW_NULL, &outbox_table, DELETED);
@@ -365,9 +365,9 @@ void audit_job(const struct audit_rows *rows, audit_error_fn *error, void *owner
 	audit.salt = rows->job->salt;
 	struct job_row sealed = *rows->job;
 	if (keeps_hashes(&audit))
-		sealed.id = str_c(NULL); /* even a content id stays, and check_key() covers it */
+		sealed.id = str_c(nullptr); /* even a content id stays, and check_key() covers it */
 	check_seal(&audit, ROW_NULL, &job_table, &sealed, rows->job->seal);
-	check_hash(&audit, ROW_NULL, &job_table, rows->job, NULL, rows->job->hash);
+	check_hash(&audit, ROW_NULL, &job_table, rows->job, nullptr, rows->job->hash);
 	check_key(&audit);
 	check_steps(&audit);
 	check_children(&audit, CHILDREN(rows, request));
@@ -375,8 +375,8 @@ void audit_job(const struct audit_rows *rows, audit_error_fn *error, void *owner
 	check_children(&audit, CHILDREN(rows, draft));
 	check_children(&audit, CHILDREN(rows, critique));
 	check_children(&audit, CHILDREN(rows, issue));
-	check_review(&audit, rows->n_outcome ? rows->outcome->head : NULL);
+	check_review(&audit, rows->n_outcome ? rows->outcome->head : nullptr);
 	if (rows->n_output > audit.n_output)
 		report(&audit, ROW_NULL, &output_table, "the row has no matching pass or approval");
-	check_events(&audit, rows->n_outcome ? rows->outcome->head : NULL);
+	check_events(&audit, rows->n_outcome ? rows->outcome->head : nullptr);
 }

@@ -72,7 +72,7 @@ static struct str sql_argument(struct arena *a, const struct json *body,
 			       enum dead_reason fields_reason, const struct err *fields_error)
 {
 	const struct json *fields = json_get(body, "fields");
-	const char *empty[ARRAY_LEN(decision_rows)] = {NULL};
+	const char *empty[ARRAY_LEN(decision_rows)] = {nullptr};
 	struct buf text = BUF(SIZE_MAX / 2);
 	struct json_out o = {.buf = &text};
 	int n = 0;
@@ -80,7 +80,7 @@ static struct str sql_argument(struct arena *a, const struct json *body,
 	for (const struct field_row *row = decision_rows; row->key; row++)
 		if (!row->required && !message_has(body, row->key))
 			empty[n++] = row->key;
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_members(&o, body, empty);
 	if (json_kind(fields) != JSON_NULL)
 		json_put_str(&o, "typed_fields", json_text(a, fields));
@@ -132,7 +132,7 @@ enum dead_reason decision_read(struct arena *a, const struct record *record, str
 struct answer decision_stored_text(struct arena *a, struct str body, struct str fields)
 {
 	if (body.p && str_is(fields, FIELDS_TYPED))
-		return answer_of_json(a, NULL, body);
+		return answer_of_json(a, nullptr, body);
 
 	struct json *doc = json_or_null(fields);
 	struct field *field = arena_array(a, struct field, json_size(doc));
@@ -297,7 +297,7 @@ const struct output *decision_output(struct arena *a, const struct profile *prof
 
 	if (decision->body.p && profile->schema &&
 	    !arrange_edit(a, profile->schema, decision->body, &source.draft, refusal))
-		return NULL;
+		return nullptr;
 	draft.calculations = calculations_of_draft(a, ending->draft_checks, ending->draft_figures);
 
 	const bool is_valid =
@@ -309,7 +309,7 @@ const struct output *decision_output(struct arena *a, const struct profile *prof
 		return output_new(a, profile, job, &source);
 	if (refusal->places.n)
 		refusal->detail = arena_printf(a, "%s (%s)", refusal->detail.p, refusal->places.p);
-	return NULL;
+	return nullptr;
 }
 
 /* ---- tools ---- */
@@ -320,7 +320,7 @@ static bool put_findings(struct json_out *o, const struct critique *result, int6
 	const size_t n_before = o->buf->n;
 
 	if (!result->valid) {
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_str(o, "tool", result->tool);
 		json_put_str(o, "error",
 			     result->reasons.n ? result->reasons : result->invalid_reason);
@@ -331,7 +331,7 @@ static bool put_findings(struct json_out *o, const struct critique *result, int6
 
 		if (issue->severity < threshold)
 			continue;
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_str(o, "tool", result->tool);
 		json_put_int(o, "severity", issue->severity);
 		if (issue->snippet.n)
@@ -349,7 +349,7 @@ struct decision_refusal decision_refusal_of_tools(struct arena *a, const struct 
 	struct json_out o = {.buf = &json};
 	struct str names = STR("");
 
-	json_open(&o, NULL, '[');
+	json_open(&o, nullptr, '[');
 	for (int i = 0; i < profile->n_tool; i++)
 		if (put_findings(&o, &result[i], profile->severity_threshold))
 			names = arena_printf(a, "%s%s%.*s%s", names.p, names.n ? ", " : "",

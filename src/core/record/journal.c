@@ -19,7 +19,7 @@ static bool read_count(struct field_reader *r, const struct field_row *row, cons
 
 static struct node *write_count(struct arena *a, const struct field_row *row, const void *member)
 {
-	return *(const int64_t *)member ? as_integer.write(a, row, member) : NULL;
+	return *(const int64_t *)member ? as_integer.write(a, row, member) : nullptr;
 }
 
 static bool read_enum(struct field_reader *r, const struct field_row *row, const struct node *node,
@@ -30,7 +30,7 @@ static bool read_enum(struct field_reader *r, const struct field_row *row, const
 
 static struct node *write_enum(struct arena *a, const struct field_row *row, const void *member)
 {
-	return *(const int *)member ? as_choice.write(a, row, member) : NULL;
+	return *(const int *)member ? as_choice.write(a, row, member) : nullptr;
 }
 
 static bool read_object(struct field_reader *r, const struct field_row *row,
@@ -39,9 +39,9 @@ static bool read_object(struct field_reader *r, const struct field_row *row,
 	return field_read_known(r, row->rows, node, member);
 }
 
-static const struct field_type as_count = {"integer", NODE_LITERAL, read_count, write_count, NULL};
-static const struct field_type as_enum = {"string", NODE_STRING, read_enum, write_enum, NULL};
-static const struct field_type as_object = {"map", NODE_MAP, read_object, field_write_map, NULL};
+static const struct field_type as_count = {"integer", NODE_LITERAL, read_count, write_count, nullptr};
+static const struct field_type as_enum = {"string", NODE_STRING, read_enum, write_enum, nullptr};
+static const struct field_type as_object = {"map", NODE_MAP, read_object, field_write_map, nullptr};
 
 /* ---- the tables; ROW is the struct of each ---- */
 
@@ -128,17 +128,17 @@ static bool read_checks(struct field_reader *r, const struct field_row *row, con
 static struct node *write_checks(struct arena *a, const struct field_row *row, const void *member)
 {
 	const struct journal_draft *draft = member;
-	struct node *map = node_new(a, NODE_MAP, str_c(NULL));
+	struct node *map = node_new(a, NODE_MAP, str_c(nullptr));
 
 	for (int i = 0; i < draft->n_check; i++)
 		field_write(
 			a, result_rows, &draft->check[i],
-			node_append(map, draft->check[i].name, node_new(a, NODE_MAP, str_c(NULL))));
-	return draft->sha.p ? map : NULL;
+			node_append(map, draft->check[i].name, node_new(a, NODE_MAP, str_c(nullptr))));
+	return draft->sha.p ? map : nullptr;
 }
 
-static const struct field_type as_checks = {"map", NODE_MAP, read_checks, write_checks, NULL};
-static const char *const capped_by_names[] = {"profile", "model", "tokens", "money", NULL};
+static const struct field_type as_checks = {"map", NODE_MAP, read_checks, write_checks, nullptr};
+static const char *const capped_by_names[] = {"profile", "model", "tokens", "money", nullptr};
 
 /* clang-format off */
 #define ROW struct journal_draft
@@ -224,7 +224,7 @@ struct str journal_sha(struct arena *a, struct str text)
 struct str journal_write(struct arena *a, const struct loop_output *out)
 {
 	struct arena *scratch = arena_new();
-	struct node *map = node_new(scratch, NODE_MAP, str_c(NULL));
+	struct node *map = node_new(scratch, NODE_MAP, str_c(nullptr));
 	const struct parsed_response *parsed = out->parsed;
 	const struct draft *checked = out->draft ? out->draft : parsed->draft;
 	struct journal journal = {

@@ -31,7 +31,7 @@ static void put_issues(struct json_out *o, const struct history *history,
 	json_open(o, "issues", '[');
 	for (int n = 0; critique && n < critique->n_issue; n++)
 		if (objection_has_issue(history, objection, critique, &critique->issue[n]))
-			json_put_int(o, NULL, n);
+			json_put_int(o, nullptr, n);
 	json_close(o, ']');
 }
 
@@ -44,7 +44,7 @@ static void put_cleared_issues(struct json_out *o, const struct history *history
 	for (int n = 0; disputed && n < disputed->n_issue; n++)
 		if (objection_has_issue(history, objection, disputed, &disputed->issue[n]) &&
 		    issue_is_cleared(history, disputed, &disputed->issue[n]))
-			json_put_int(o, NULL, n);
+			json_put_int(o, nullptr, n);
 	json_close(o, ']');
 }
 
@@ -54,12 +54,12 @@ struct str objections_json(const struct history *history, const struct refinemen
 	struct json_out o = {.buf = &json};
 
 	if (result->n_objection == 0)
-		return str_c(NULL);
-	json_open(&o, NULL, '[');
+		return str_c(nullptr);
+	json_open(&o, nullptr, '[');
 	for (int i = 0; i < result->n_objection; i++) {
 		const struct objection *objection = &result->objection[i];
 
-		json_open(&o, NULL, '{');
+		json_open(&o, nullptr, '{');
 		objection_put(&o, objection);
 		put_issues(&o, history, objection, objection->critique);
 		json_close(&o, '}');
@@ -74,12 +74,12 @@ struct str rulings_json(const struct history *history, const struct critique *cr
 	struct json_out o = {.buf = &json};
 
 	if (critique->n_ruling == 0)
-		return str_c(NULL);
-	json_open(&o, NULL, '[');
+		return str_c(nullptr);
+	json_open(&o, nullptr, '[');
 	for (int i = 0; i < critique->n_ruling; i++) {
 		const struct ruling *ruling = &critique->ruling[i];
 
-		json_open(&o, NULL, '{');
+		json_open(&o, nullptr, '{');
 		put_place(&o, ruling->passage.objection, ruling->passage.span);
 		json_put_str(
 			&o, "text",
@@ -101,10 +101,10 @@ struct str open_objections_json(const struct history *history, int draft_no)
 	struct json_out o = {.buf = &json};
 
 	if (open.n == 0)
-		return str_c(NULL);
-	json_open(&o, NULL, '[');
+		return str_c(nullptr);
+	json_open(&o, nullptr, '[');
 	for (int i = 0; i < open.n; i++) {
-		json_open(&o, NULL, '{');
+		json_open(&o, nullptr, '{');
 		put_place(&o, open.item[i].objection, open.item[i].span);
 		json_close(&o, '}');
 	}

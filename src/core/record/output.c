@@ -10,7 +10,7 @@ const struct output *output_new(struct arena *a, const struct profile *profile,
 
 	output->text = output_render(a, profile, job, &source->draft);
 	output->format = profile->format;
-	output->is_emailed = profile->send != NULL;
+	output->is_emailed = profile->send != nullptr;
 	output->row = (struct output_row){
 		.job_no = source->job_no,
 		.body = answer_body(&output->text),

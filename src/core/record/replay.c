@@ -84,10 +84,10 @@ static const struct draft *restore_draft(const struct replay *r, const struct dr
 	if (!row->body.p || origin < 0 ||
 	    (profile->schema ? !fields_root(text.field, text.n_field)
 			     : text.n_field != profile->n_field))
-		return NULL;
+		return nullptr;
 	for (int i = 0; i < text.n_field; i++)
 		if (!is_inside((struct span){text.field[i].at, text.field[i].n}, text.text))
-			return NULL;
+			return nullptr;
 	*draft = draft_of_answer(&text);
 	draft->calculations = r->journal->step.parsed.calculations;
 	draft->calculations.proofs = calculations_of_draft(r->a, row->checks, row->figures).proofs;
@@ -139,7 +139,7 @@ static const struct refinement_result *restore_refinement(const struct replay *r
 	if (!objections_restore(r->history, r->history->refinement->draft, r->row->objections,
 				result) ||
 	    result->n_objection != or_else(r->row->n_disputes, 0) + or_else(r->row->n_questions, 0))
-		return NULL;
+		return nullptr;
 	return result;
 }
 
@@ -188,7 +188,7 @@ static const struct critique *restore_critique(const struct replay *r,
 
 	*out = (struct critique){.valid = row->valid,
 				 .invalid_reason = arena_str(r->a, row->invalid_reason),
-				 .tool = is_tool ? tool_of(r->open->model)->name : str_c(NULL),
+				 .tool = is_tool ? tool_of(r->open->model)->name : str_c(nullptr),
 				 .draft_no = draft->no,
 				 .pass = str_is(row->verdict, "pass"),
 				 .score = or_else(row->score, -1),
@@ -201,8 +201,8 @@ static const struct critique *restore_critique(const struct replay *r,
 	if (row->valid && !is_tool &&
 	    (!accounts_restore(r->a, draft, row->figures, out) ||
 	     !rulings_restore(r->history, draft, row->rulings, out)))
-		return NULL;
-	return restore_issues(r, draft, out) && out->n_issue == row->n_issue ? out : NULL;
+		return nullptr;
+	return restore_issues(r, draft, out) && out->n_issue == row->n_issue ? out : nullptr;
 }
 
 static const struct comparison *restore_comparison(const struct replay *r)
@@ -229,10 +229,10 @@ static bool restore_parsed_response(const struct replay *r, const struct loop_in
 	for (int i = 0; i < all->n_draft; i++)
 		if (all->draft[i].step_no == r->row->step_no)
 			out->draft = restore_draft(r, &all->draft[i]);
-	if ((out->draft != NULL) != (r->row->draft_sha.p != NULL))
+	if ((out->draft != nullptr) != (r->row->draft_sha.p != nullptr))
 		return false;
 	if (input->type == INPUT_started)
-		return (out->draft != NULL) == given_has_draft(r->history->job);
+		return (out->draft != nullptr) == given_has_draft(r->history->job);
 	if (input->type != INPUT_responded || input->response.class != RESPONSE_complete ||
 	    out->was_prompt_truncated || out->is_prompt_suspect)
 		return true;
@@ -245,7 +245,7 @@ static bool restore_parsed_response(const struct replay *r, const struct loop_in
 		if (r->open->role == ROLE_GENERATOR && !r->open->is_repair)
 			return true;
 		out->refinement = restore_refinement(r);
-		return out->refinement != NULL;
+		return out->refinement != nullptr;
 	}
 	if (r->open->role == ROLE_READER) {
 		if (r->row->rejected.p)
@@ -259,7 +259,7 @@ static bool restore_parsed_response(const struct replay *r, const struct loop_in
 	for (int i = 0; i < all->n_critique; i++)
 		if (all->critique[i].step_no == r->row->step_no)
 			out->critique = restore_critique(r, &all->critique[i]);
-	return out->critique != NULL;
+	return out->critique != nullptr;
 }
 
 /* The response has no text, because the parsed response stands for it. */
@@ -310,7 +310,7 @@ enum status replay_step(struct loop *loop, const struct step_row *row,
 	if (loop_step(loop, &input, out) != ST_OK || !str_eq(out->action, row->action))
 		return err_set(err, ST_DIVERGED, "step %d: stored \"%.*s\", replayed \"%.*s\"",
 			       (int)row->step_no, STR_ARG(row->action), STR_ARG(out->action));
-	if ((out->draft != NULL) != (row->draft_sha.p != NULL) ||
+	if ((out->draft != nullptr) != (row->draft_sha.p != nullptr) ||
 	    (out->choice ? out->choice->draft_no : ROW_NULL) != row->chosen_draft_no)
 		return diverged(row, "the loop now continues with another draft", err);
 	return ST_OK;

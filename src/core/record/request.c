@@ -161,7 +161,7 @@ struct request_rows *request_write(const struct request_log *log,
 	out->template = template_of(a, request);
 	if (repeats_last(log, call, buf_view(body), out)) {
 		request_rows_free(out);
-		return NULL;
+		return nullptr;
 	}
 
 	const struct delta delta = encode(log, n_requests(log), call->role, buf_view(body), out);

@@ -152,7 +152,7 @@ bool job_load(struct arena *a, const struct job_row *row, const struct profile *
 		.round = (int)row->round,
 		.is_held = row->held,
 		.failed_spot_check = row->failed_spot_check,
-		.evaluation_batch = row->baseline_no > 0 ? row->batch : str_c(NULL),
+		.evaluation_batch = row->baseline_no > 0 ? row->batch : str_c(nullptr),
 		.stakes = row->stakes,
 		.stakes_source = row->stakes_source,
 		.standard = row->standard,
@@ -212,7 +212,7 @@ void job_row_begin_trace(struct arena *a, struct job_row *job)
 void job_row_seal(struct job_row *job)
 {
 	row_seal(&job_table, job, job->salt, job->seal);
-	row_digest(&job_table, job, NULL, job->hash);
+	row_digest(&job_table, job, nullptr, job->hash);
 }
 
 struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTES])
@@ -314,11 +314,11 @@ bool row_is_erased(const struct table *table, const void *row)
 
 void fold_add(struct fold *fold, const struct table *table, const void *row)
 {
-	row_digest(table, row, fold->has_rows ? fold->sha : NULL, fold->sha);
+	row_digest(table, row, fold->has_rows ? fold->sha : nullptr, fold->sha);
 	fold->has_rows = true;
 }
 
 struct str fold_view(const struct fold *fold)
 {
-	return fold->has_rows ? (struct str){(const char *)fold->sha, SHA_BYTES} : str_c(NULL);
+	return fold->has_rows ? (struct str){(const char *)fold->sha, SHA_BYTES} : str_c(nullptr);
 }

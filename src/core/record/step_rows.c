@@ -35,11 +35,11 @@ static struct str checks_json(struct arena *a, const struct draft *draft)
 	struct json_out o = {.buf = &text};
 	bool has_calculations = false;
 
-	json_open(&o, NULL, '[');
+	json_open(&o, nullptr, '[');
 	for (int i = 0; i < draft->n_result; i++) {
 		const struct check_result *result = &draft->result[i];
 
-		json_open(&o, NULL, '{');
+		json_open(&o, nullptr, '{');
 		check_put(result, true, &o);
 		if (result->status == CHECK_FAILED) {
 			json_put_int(&o, "at", result->at);
@@ -122,7 +122,7 @@ static const struct critique_row *make_critique_row(const struct history *histor
 		.reasons = critique->reasons,
 		.figures = accounts_json(history->arena, critique->account, critique->n_account),
 		.n_issue = critique->n_issue,
-		.shape = str_c(critique->valid ? shape_names[critique->shape] : NULL),
+		.shape = str_c(critique->valid ? shape_names[critique->shape] : nullptr),
 		.n_cut = critique->n_cut,
 		.n_unlisted = critique->n_unlisted,
 		.is_list_full = critique->is_list_full,
@@ -191,7 +191,7 @@ static struct step_rows make_rows(const struct history *history, int64_t job_no,
 
 static struct str better_of(const struct loop_output *out)
 {
-	return str_c(out->comparison ? better_names[out->comparison->better] : NULL);
+	return str_c(out->comparison ? better_names[out->comparison->better] : nullptr);
 }
 
 static int64_t chosen_draft_no(const struct loop_output *out)
@@ -205,7 +205,7 @@ static void fill_input(const struct loop_input *input, struct step_row *row)
 	row->at_ms = input->at_ms;
 	row->active_ms = input->active_ms;
 	row->stop =
-		input->type == INPUT_stopped ? str_c(stop_reason_names[input->stop]) : str_c(NULL);
+		input->type == INPUT_stopped ? str_c(stop_reason_names[input->stop]) : str_c(nullptr);
 	row->lost = ROW_NULL;
 	if (input->type == INPUT_resumed || input->type == INPUT_stopped)
 		row->lost = input->n_lost;
@@ -262,7 +262,7 @@ static void fill_response(const struct loop_input *input, const struct loop_outp
 					      ? out->comparison->invalid_reason
 					      : out->comparison->reasons;
 	row->chosen_draft_no = chosen_draft_no(out);
-	row->chosen_by = out->choice ? out->choice->reason : str_c(NULL);
+	row->chosen_by = out->choice ? out->choice->reason : str_c(nullptr);
 }
 
 static void fill_objections(const struct history *history, const struct refinement_result *result,
@@ -285,7 +285,7 @@ static const struct output *make_output(const struct history *history, const str
 	const enum outcome outcome = stop_reason_outcome(finish->reason);
 
 	if (outcome != OUTCOME_passed && outcome != OUTCOME_direct)
-		return NULL;
+		return nullptr;
 	const struct output_source source = {
 		.job_no = last->job_no,
 		.draft = answer_of_draft(&history->draft[finish->draft_no]),
@@ -328,7 +328,7 @@ static const struct outcome_row *make_outcome_row(const struct history *history,
 		.one_shot_passes = one_shot_passes(history),
 		.one_shot_micro_usd = history->cost_micro_usd - history->one_shot.extra_micro_usd,
 		.draft_no = or_null(no),
-		.open_objections = has_draft ? open_objections_json(history, no) : str_c(NULL),
+		.open_objections = has_draft ? open_objections_json(history, no) : str_c(nullptr),
 		.excerpts = excerpts_json(history->arena, &history->job->spec),
 		.score = has_draft ? or_null(history->draft[no].score) : ROW_NULL,
 		.n_iterations = history->n_iterations,
@@ -370,7 +370,7 @@ void step_rows(const struct history *history, const struct loop_input *input,
 	fill_response(input, out, row);
 	fill_objections(history, out->refinement, row);
 	row->saved_micro_usd = saved_micro_usd(history, input, out);
-	row->next_role = str_c(out->call ? role_names[out->call->role] : NULL);
+	row->next_role = str_c(out->call ? role_names[out->call->role] : nullptr);
 	row->next_call_no = out->call ? out->call->no : ROW_NULL;
 	if (input->models) {
 		struct shared_row *set = arena_alloc(history->arena, sizeof(*set));

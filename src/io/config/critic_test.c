@@ -14,7 +14,7 @@
 
 enum { ENTRY_BYTES_MAX = 64 * MESSAGE_BYTES_MAX };
 
-const char *const case_decision_names[] = {"none", "approved", "read", "corrected", NULL};
+const char *const case_decision_names[] = {"none", "approved", "read", "corrected", nullptr};
 
 struct seeded_defect {
 	struct str category, reason;
@@ -165,9 +165,9 @@ static bool replace(struct critic_test *test, struct draft *draft, const struct 
 	struct field_reader *r = &test->reader;
 
 	if (!new || !new->text.p || str_eq(old->text, new->text))
-		return field_reject(r, old, NULL, "give other words for it in `with`");
+		return field_reject(r, old, nullptr, "give other words for it in `with`");
 	return critic_test_seed(r->a, test->profile, draft, old->text, new->text) ||
-	       field_reject(r, old, NULL,
+	       field_reject(r, old, nullptr,
 			    "these words are not in the clean draft; quote it exactly");
 }
 
@@ -183,7 +183,7 @@ static void add_defect(struct critic_test *test, const struct seeded_defect *def
 			break;
 	if (critic_test_fits(test->profile, &clean) &&
 	    !critic_test_fits(test->profile, &text.draft))
-		field_reject(&test->reader, defect->new, NULL,
+		field_reject(&test->reader, defect->new, nullptr,
 			     "this breaks output_schema, so no critic would see the draft; "
 			     "seed a value that is valid but wrong");
 	text.category = defect->category;
@@ -230,7 +230,7 @@ static void add_item(struct critic_test *test, const struct item *item)
 		const struct node *given = node_get(item->clean, name[i]);
 
 		if (!given || !given->text.n) {
-			field_reject(&test->reader, item->clean, NULL, "give its `%s`", name[i].p);
+			field_reject(&test->reader, item->clean, nullptr, "give its `%s`", name[i].p);
 			return;
 		}
 		part[i] = given->text;
@@ -244,7 +244,7 @@ static void add_item(struct critic_test *test, const struct item *item)
 					   .clean = clean,
 					   .decision = item->decision});
 	if (!critic_test_fits(test->profile, &test->text[clean].draft))
-		field_reject(&test->reader, item->clean, NULL,
+		field_reject(&test->reader, item->clean, nullptr,
 			     "it breaks output_schema; `draftmill check text` shows where");
 	for (int i = 0; i < item->n_defect; i++)
 		add_defect(test, &item->defect[i], test->text[clean]);
@@ -297,7 +297,7 @@ static void put_clean(struct arena *a, struct json_out *o, const struct profile 
 		return;
 	json_open(o, "calculations", '[');
 	for (int i = 0; i < draft->calculations.n; i++)
-		json_put_str(o, NULL,
+		json_put_str(o, nullptr,
 			     arena_printf(a, "%.*s = %.*s", STR_ARG(calculation[i].figure),
 					  STR_ARG(calculation[i].formula)));
 	json_close(o, ']');
@@ -311,8 +311,8 @@ struct str critic_test_entry(struct arena *a, const struct profile *profile,
 	struct json *entry;
 	struct err err;
 
-	json_open(&o, NULL, '[');
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '[');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "job", text[clean].message);
 	if (text[clean].decision != CASE_NONE)
 		json_put_str(&o, "decision", str_c(case_decision_names[text[clean].decision]));
@@ -321,7 +321,7 @@ struct str critic_test_entry(struct arena *a, const struct profile *profile,
 	for (const struct critic_test_case *t = text; t < text + n; t++) {
 		if (t->clean != clean || !t->category.p)
 			continue;
-		json_open(&o, NULL, '{');
+		json_open(&o, nullptr, '{');
 		json_put_str(&o, "category", t->category);
 		json_put_str(&o, "replace", t->old);
 		json_put_str(&o, "with", t->new);

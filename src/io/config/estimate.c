@@ -181,7 +181,7 @@ static const struct job *with_shorter_sources(struct arena *a, const struct job 
 			str_cut(source[i].text, source[i].text.n * (size_t)n_bytes / n_all);
 	}
 	job->spec.sources = source;
-	job->spec.excerpts = NULL;
+	job->spec.excerpts = nullptr;
 	return job;
 }
 
@@ -194,7 +194,7 @@ static int64_t measure_reading(struct job_size *size, const struct history *hist
 				  .model = profile_model(size->profile, ROLE_READER),
 				  .draft_no = -1};
 	const int64_t n_parts = size->reading.n_parts;
-	const int64_t frame_bytes = prompt_bytes(history, &call, NULL);
+	const int64_t frame_bytes = prompt_bytes(history, &call, nullptr);
 	struct usage usage = {.in = frame_bytes / BYTES_PER_TOKEN, .out = CHOICE_TOKENS};
 
 	for (int i = 0; i < whole->n_source; i++)

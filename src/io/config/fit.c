@@ -85,7 +85,7 @@ static void put_jobs(const struct long_jobs *jobs, const char *key, struct json_
 	for (int i = 0; i < MIN(jobs->n, FIT_LISTED_MAX); i++) {
 		const struct reading_forecast *f = &jobs->first[i].forecast;
 
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_int(o, "row", jobs->first[i].row_no);
 		if (f->misfit.model) {
 			json_put_str(o, "role", str_c(role_names[f->misfit.role]));

@@ -24,7 +24,7 @@ static struct str content_id(struct arena *a, struct str line)
 	return arena_printf(a, CONTENT_ID_PREFIX "%s", arena_hex(a, sha, UUID_BYTES).p);
 }
 
-#define KEYS(...) ((const char *const[]){__VA_ARGS__, NULL})
+#define KEYS(...) ((const char *const[]){__VA_ARGS__, nullptr})
 
 /* Returns the line's message, pinned to the version that job_line_read() has found for it, and to
  * @day unless that is absent. */
@@ -32,7 +32,7 @@ static struct str pinned(struct arena *a, const struct job_line *line, struct st
 {
 	const struct str values[] = {
 		arena_printf(a, "\"%s\"", arena_hex(a, line->profile->sha, SHA_BYTES).p),
-		line->arm.p ? arena_printf(a, "\"%.*s\"", STR_ARG(line->arm)) : str_c(NULL),
+		line->arm.p ? arena_printf(a, "\"%.*s\"", STR_ARG(line->arm)) : str_c(nullptr),
 		day.p ? json_quote(a, day) : day};
 
 	return message_with_members(
@@ -120,16 +120,16 @@ static struct str with_defaults(struct arena *a, const struct job_defaults *d,
 	const struct {
 		const char *key;
 		struct str value;
-	} member[] = {{"profile", message_has(body, "profile") ? str_c(NULL) : d->profile},
+	} member[] = {{"profile", message_has(body, "profile") ? str_c(nullptr) : d->profile},
 		      {"batch", d->batch},
-		      {"source", message_has(body, "source") ? str_c(NULL) : d->source},
+		      {"source", message_has(body, "source") ? str_c(nullptr) : d->source},
 		      {"id", made_id}};
 	enum { N_MEMBERS = ARRAY_LEN(member) };
-	const char *replaced[N_MEMBERS + 1] = {NULL};
+	const char *replaced[N_MEMBERS + 1] = {nullptr};
 	struct buf text = BUF(2 * PAYLOAD_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	for (int i = 0, n = 0; i < N_MEMBERS; i++) {
 		if (!member[i].value.p)
 			continue;
@@ -192,23 +192,23 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 
 	if (message_has(m.body, "profile"))
 		name = content_text(a, json_get(m.body, "profile"));
-	out->profile = name.p ? profiles_named(profiles, name, NULL) : NULL;
+	out->profile = name.p ? profiles_named(profiles, name, nullptr) : nullptr;
 	const struct job_defaults d = for_line(a, *defaults, m.body, out->profile);
 
 	out->has_revision = message_has(m.body, "revision");
 	out->is_id_made = !is_event && !json_get(m.body, "id");
-	const struct str made_id = out->is_id_made ? content_id(a, line) : str_c(NULL);
+	const struct str made_id = out->is_id_made ? content_id(a, line) : str_c(nullptr);
 	out->value = is_event ? arena_str(a, line) : with_defaults(a, &d, m.body, made_id);
-	out->arm = str_c(NULL);
+	out->arm = str_c(nullptr);
 	json_free(m.doc);
 	reason = job_read(a, &(struct record){.value = out->value}, job, err);
 	if (reason == DEAD_unknown_field && !is_message && err)
 		explain_export(a, err);
 	const enum dead_reason of_source =
-		job->source.p ? check_source(a, &d, out, reason == DEAD_NONE ? err : NULL) : reason;
+		job->source.p ? check_source(a, &d, out, reason == DEAD_NONE ? err : nullptr) : reason;
 
 	if (of_source != DEAD_NONE)
-		job->source = str_c(NULL);
+		job->source = str_c(nullptr);
 	if (reason == DEAD_NONE)
 		reason = of_source;
 	if (reason != DEAD_NONE)

@@ -20,7 +20,7 @@ static bool check_pointer(struct field_reader *r, const struct node *node, struc
 {
 	if (mapping_is_pointer(text))
 		return true;
-	return field_reject(r, node, NULL, "\"%.*s\" is not a JSON Pointer; %s", STR_ARG(text),
+	return field_reject(r, node, nullptr, "\"%.*s\" is not a JSON Pointer; %s", STR_ARG(text),
 			    str_starts(text, "/") ? "write ~ as ~0, and a / in a name as ~1"
 						  : "put a / before each name, as in /after/id");
 }
@@ -137,7 +137,7 @@ static bool read_mapping(struct field_reader *r, const struct field_row *row,
 	return true;
 }
 
-const struct field_type as_mapping = {"map", NODE_MAP, read_mapping, NULL, NULL};
+const struct field_type as_mapping = {"map", NODE_MAP, read_mapping, nullptr, nullptr};
 
 /* ---- lookups ---- */
 
@@ -164,7 +164,7 @@ const struct mapping *settings_batch_mapping(const struct settings *s, struct st
 	for (int i = 0; i < s->n_mapping; i++)
 		if (is_daily_batch(&s->mapping[i], batch))
 			return &s->mapping[i];
-	return NULL;
+	return nullptr;
 }
 
 bool settings_reserve(const struct settings *s, const struct job *job, struct err *err)
@@ -173,7 +173,7 @@ bool settings_reserve(const struct settings *s, const struct job *job, struct er
 		const struct mapping *mapping = &s->mapping[i];
 		const char *member = str_eq(job->source, mapping->source)  ? "source"
 				     : is_daily_batch(mapping, job->batch) ? "batch"
-									   : NULL;
+									   : nullptr;
 
 		if (member)
 			return ERR_IN(err, true, member,

@@ -162,7 +162,7 @@ static bool read_api(struct field_reader *r, const struct field_row *row, const 
 	const struct llm_api **api = member;
 
 	*api = llm_api_named(node->text);
-	return *api != NULL;
+	return *api != nullptr;
 }
 
 static struct node *write_api(struct arena *a, const struct field_row *row, const void *member)
@@ -175,7 +175,7 @@ static struct node *write_api(struct arena *a, const struct field_row *row, cons
 /* Returns a copy in which plain scalars have their YAML types, because no row gives them one. */
 static struct node *with_types(struct field_reader *r, const struct node *node)
 {
-	static const char *const ambiguous[] = {"yes", "no", "on", "off", ".inf", ".nan", NULL};
+	static const char *const ambiguous[] = {"yes", "no", "on", "off", ".inf", ".nan", nullptr};
 	struct node *copy = node_new(r->a, node->kind, node->text);
 	struct json *literal;
 	char *end;
@@ -186,14 +186,14 @@ static struct node *with_types(struct field_reader *r, const struct node *node)
 		return copy;
 	const struct str word = text_lower(r->a, node->text);
 	if (node->kind == NODE_NULL || str_is(word, "~"))
-		return node_of_json(r->a, NULL);
-	if (json_read(word, &literal, NULL) == JSON_OK) {
+		return node_of_json(r->a, nullptr);
+	if (json_read(word, &literal, nullptr) == JSON_OK) {
 		json_free(literal);
 		return node_new(r->a, NODE_LITERAL, word);
 	}
 	(void)strtod(word.p, &end);
 	if (!*end || str_among(word, ambiguous) >= 0)
-		field_reject(r, node, NULL,
+		field_reject(r, node, nullptr,
 			     "ambiguous; write true, false or a number such as 0.5, or quote it");
 	return copy;
 }
@@ -208,7 +208,7 @@ static bool read_extra_body(struct field_reader *r, const struct field_row *row,
 
 	if (node->kind != NODE_MAP) {
 		if (json_read(node->text, &json, &err) != JSON_OK)
-			return field_reject(r, node, NULL, "%s; expected a JSON object", err.text);
+			return field_reject(r, node, nullptr, "%s; expected a JSON object", err.text);
 		node = node_of_json(r->a, json);
 		json_free(json);
 	}
@@ -233,7 +233,7 @@ static bool read_price(struct field_reader *r, const struct field_row *row, cons
 		return false;
 	if (is_tiny(price->in) || is_tiny(price->cached) || is_tiny(price->cache_write) ||
 	    is_tiny(price->out))
-		return field_reject(r, node, NULL,
+		return field_reject(r, node, nullptr,
 				    "a price must be 0 or at least 0.001; "
 				    "enter the price of a million tokens");
 	if (price->cached < 0)
@@ -252,9 +252,9 @@ static bool read_model(struct field_reader *r, const struct field_row *row, cons
 	if (!field_read(r, model_rows, node, model))
 		return false;
 	for (int i = 0; i < model->n_price; i++)
-		if (!price_follows(i > 0 ? &model->price[i - 1] : NULL, &model->price[i]))
+		if (!price_follows(i > 0 ? &model->price[i - 1] : nullptr, &model->price[i]))
 			return field_reject(
-				r, node_item(node_get(node, STR_OF("prices")), i), NULL,
+				r, node_item(node_get(node, STR_OF("prices")), i), nullptr,
 				"it is out of order; order the prices by day, and those of "
 				"a day by over_prompt_tokens, from 0");
 	return true;
@@ -264,13 +264,13 @@ static const struct field_type as_api = {"string", FIELD_TEXT_KINDS, read_api, w
 					 .syntax = "one of: openai, gemini, anthropic"};
 static const struct field_type as_extra_body = {"map", NODE_MAP | FIELD_TEXT_KINDS, read_extra_body,
 						field_write_text, "JSON in a flag or variable"};
-static const struct field_type as_price = {"map", NODE_MAP, read_price, field_write_map, NULL};
-const struct field_type as_model = {"map", NODE_MAP, read_model, field_write_map, NULL};
+static const struct field_type as_price = {"map", NODE_MAP, read_price, field_write_map, nullptr};
+const struct field_type as_model = {"map", NODE_MAP, read_model, field_write_map, nullptr};
 
 struct str role_models_json(struct arena *a, const struct model model[N_ROLES])
 {
 	struct arena *scratch = arena_new();
-	struct node *map = node_new(scratch, NODE_MAP, str_c(NULL));
+	struct node *map = node_new(scratch, NODE_MAP, str_c(nullptr));
 
 	field_write(scratch, role_model_rows, model, map);
 	const struct str json = node_to_json(a, map, MODELS_JSON_BYTES_MAX);
@@ -286,10 +286,10 @@ const struct model *role_models_read(struct arena *a, struct str json)
 	struct err err;
 
 	if (json_read(json, &doc, &err) != JSON_OK)
-		return NULL;
+		return nullptr;
 	struct arena *scratch = arena_new();
 	const bool is_valid = field_read(&r, role_model_rows, node_of_json(scratch, doc), model);
 	arena_free(scratch);
 	json_free(doc);
-	return is_valid ? model : NULL;
+	return is_valid ? model : nullptr;
 }

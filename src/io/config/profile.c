@@ -23,12 +23,12 @@ enum { VERSION = 1, JSON_BYTES_MAX = 4 << 20 };
 enum { NAME_BYTES_MAX = 40, HOLIDAYS_MAX = 1000 };
 
 /* In the order of their enums. */
-static const char *const mode_names[] = {"oneshot", "repair", "critic_refiner", "reflect", NULL};
-static const char *const critique_names[] = {"json", "plain_issues", "text", NULL};
-static const char *const once_per_names[] = {"campaign", "batch", "change", NULL};
-static const char *const long_sources_names[] = {"whole", "excerpt", NULL};
-static const char *const reader_names[] = {"cheapest", "generator", "critic", "refiner", NULL};
-static const char *const events_names[] = {"outcome", "drafts", NULL};
+static const char *const mode_names[] = {"oneshot", "repair", "critic_refiner", "reflect", nullptr};
+static const char *const critique_names[] = {"json", "plain_issues", "text", nullptr};
+static const char *const once_per_names[] = {"campaign", "batch", "change", nullptr};
+static const char *const long_sources_names[] = {"whole", "excerpt", nullptr};
+static const char *const reader_names[] = {"cheapest", "generator", "critic", "refiner", nullptr};
+static const char *const events_names[] = {"outcome", "drafts", nullptr};
 
 static const struct field_type as_stakes_rule, as_tool, as_arm, as_language, as_holiday;
 
@@ -47,11 +47,11 @@ static bool read_added_choice(struct field_reader *r, const struct field_row *ro
 static struct node *write_added_choice(struct arena *a, const struct field_row *row,
 				       const void *member)
 {
-	return *(const int *)member == 0 ? NULL : as_choice.write(a, row, member);
+	return *(const int *)member == 0 ? nullptr : as_choice.write(a, row, member);
 }
 
 static const struct field_type as_added_choice = {"string", FIELD_TEXT_KINDS, read_added_choice,
-						  write_added_choice, NULL};
+						  write_added_choice, nullptr};
 
 
 static const struct field_row model_name_rows[] = {
@@ -357,7 +357,7 @@ static bool read_stakes_rule(struct field_reader *r, const struct field_row *row
 	if (!field_read(r, stakes_rule_rows, node, rule))
 		return false;
 	if (!rule->variable.p == !rule->field.p)
-		return field_reject(r, node, NULL, "a rule needs either `variable` or `field`");
+		return field_reject(r, node, nullptr, "a rule needs either `variable` or `field`");
 	rule->cause = (struct stakes_cause){STAKES_BY_rule, node->index,
 					    rule->field.p ? rule->field : rule->variable};
 	return profile_complete_predicate(r, node, &rule->test);
@@ -384,7 +384,7 @@ static bool read_arm(struct field_reader *r, const struct field_row *row, const 
 {
 	/* A job's id, which selects its arm, may be the hash of its declared variables. */
 	static const char *const shared[] = {
-		"input", "variables", "data_subject", "campaign", "once_per", "holidays", NULL};
+		"input", "variables", "data_subject", "campaign", "once_per", "holidays", nullptr};
 
 	if (node_get(node, STR_OF("arms")))
 		return field_reject(r, node, "arms", "arms cannot be nested; remove this key");
@@ -397,13 +397,13 @@ static bool read_arm(struct field_reader *r, const struct field_row *row, const 
 }
 
 static const struct field_type as_stakes_rule = {"map", NODE_MAP, read_stakes_rule, field_write_map,
-						 NULL};
+						 nullptr};
 static const struct field_type as_language = {"language", FIELD_TEXT_KINDS, read_language,
 					      field_write_text, "such as de, pt-BR or Korean"};
 static const struct field_type as_holiday = {"date", FIELD_TEXT_KINDS, read_holiday,
 					     field_write_text, "such as 2027-01-01"};
-static const struct field_type as_tool = {"map", NODE_MAP, read_tool, field_write_map, NULL};
-static const struct field_type as_arm = {"map", NODE_MAP, read_arm, NULL, NULL};
+static const struct field_type as_tool = {"map", NODE_MAP, read_tool, field_write_map, nullptr};
+static const struct field_type as_arm = {"map", NODE_MAP, read_arm, nullptr, nullptr};
 
 /* ---- the profile ---- */
 
@@ -441,7 +441,7 @@ static const char *const keys_without_critique[] = {
 	"hold",		"events",	 "batch_api", "labels",	       "undo_seconds",
 	"send",		"standard_text", "fields",    "output_fields", "holidays",
 	"disputes",	"output_schema", "models",    "long_sources",  "reader",
-	NULL,
+	nullptr,
 };
 
 static void hash_without_defaults(const struct json *version, uint8_t sha[SHA_BYTES])
@@ -450,11 +450,11 @@ static void hash_without_defaults(const struct json *version, uint8_t sha[SHA_BY
 	struct buf own = BUF(JSON_BYTES_MAX);
 
 	json_put_members(&(struct json_out){.buf = &own}, version,
-			 (const char *const[]){"checks", NULL});
+			 (const char *const[]){"checks", nullptr});
 	for (size_t i = 0; i < json_size(checks); i++)
 		if (!json_get(json_item(checks, i), "default"))
 			json_put_members(&(struct json_out){.buf = &own}, json_item(checks, i),
-					 (const char *const[]){NULL});
+					 (const char *const[]){nullptr});
 	sha256(buf_view(&own), sha);
 	buf_release(&own);
 }
@@ -471,7 +471,7 @@ static void set_hashes(struct profile *profile)
 		buf_putc(&rules, '\n');
 		if (json_kind(model) == JSON_OBJECT)
 			json_put_members(&(struct json_out){.buf = &rules}, model,
-					 (const char *const[]){"context_tokens", NULL});
+					 (const char *const[]){"context_tokens", nullptr});
 	}
 	sha256(profile->json, profile->sha);
 	sha256(buf_view(&rules), profile->critique_sha);
@@ -485,14 +485,14 @@ bool profile_write_version(struct field_reader *r, const struct node *root,
 {
 	struct profile *profile = &keys->profile;
 	struct arena *scratch = arena_new();
-	struct node *stored = node_new(scratch, NODE_MAP, str_c(NULL));
+	struct node *stored = node_new(scratch, NODE_MAP, str_c(nullptr));
 
 	if (!field_write(scratch, profile_rows, keys, stored))
 		BUG("the profile %s lacks a required key", profile->name.p);
 	profile->json = node_to_json(r->a, stored, JSON_BYTES_MAX);
 	arena_free(scratch);
 	if (!profile->json.p)
-		return field_reject(r, root, NULL,
+		return field_reject(r, root, nullptr,
 				    "the profile and its prompts exceed 4 MiB; shorten them");
 	set_hashes(profile);
 	return true;
@@ -508,19 +508,19 @@ const struct profile *profile_read(struct arena *a, struct str canonical_json,
 	struct err err;
 
 	if (json_read(canonical_json, &doc, &err) != JSON_OK) {
-		diagnostics_add(errors, NULL, "%s", err.text);
-		return NULL;
+		diagnostics_add(errors, nullptr, "%s", err.text);
+		return nullptr;
 	}
 	/* Equivalent but non-canonical JSON would have a different hash. */
 	const bool is_canonical = json_canonical(doc, &canonical) == ST_OK &&
 				  str_eq(buf_view(&canonical), canonical_json);
 	buf_release(&canonical);
 	if (!is_canonical) {
-		diagnostics_add(errors, NULL,
+		diagnostics_add(errors, nullptr,
 				"the text is not canonical JSON: keys sorted, "
 				"no white space, integers only");
 		json_free(doc);
-		return NULL;
+		return nullptr;
 	}
 
 	struct arena *scratch = arena_new();
@@ -530,7 +530,7 @@ const struct profile *profile_read(struct arena *a, struct str canonical_json,
 	arena_free(scratch);
 	json_free(doc);
 	if (!is_valid)
-		return NULL;
+		return nullptr;
 	profile->json = arena_str(a, canonical_json);
 	set_hashes(profile);
 	return profile;

@@ -15,7 +15,7 @@
 #include "core/job/standard.h"
 
 const char *const default_check_names[] = {"grounding", "no_placeholders", "subject_line",
-					   "citations", NULL};
+					   "citations", nullptr};
 
 /* A check of evidence members reads no prose, so it does not replace the default of its type. */
 static bool is_listed(const struct profile *p, const char *type)
@@ -64,7 +64,7 @@ static void put_templates(struct buf *out, const struct profile *p)
 
 static struct node *merge_fields(struct arena *a, const struct profile *p)
 {
-	struct node *allow = node_new(a, NODE_LIST, str_c(NULL));
+	struct node *allow = node_new(a, NODE_LIST, str_c(nullptr));
 	struct buf all = BUF(INT32_MAX); /* the size of a profile is the real limit */
 
 	put_instructions(&all, p);
@@ -79,7 +79,7 @@ static struct node *merge_fields(struct arena *a, const struct profile *p)
 		const bool is_own = field.p >= all.p + templates_at && str_starts(field, "{{");
 
 		if (!is_own && !str_row(field, found.text, i))
-			node_append(allow, str_c(NULL), node_new(a, NODE_STRING, field));
+			node_append(allow, str_c(nullptr), node_new(a, NODE_STRING, field));
 	}
 	buf_release(&all);
 	return allow;
@@ -90,13 +90,13 @@ static struct node *merge_fields(struct arena *a, const struct profile *p)
 /* Returns a default check in its stored form. */
 static struct node *default_check(struct arena *a, const struct profile *p, const char *type)
 {
-	const bool is_taken = str_row(str_c(type), p->check, p->n_check) != NULL;
+	const bool is_taken = str_row(str_c(type), p->check, p->n_check) != nullptr;
 	const struct str name =
 		is_taken ? arena_printf(a, "default-%.*s", STR_ARG(str_c(type))) : str_c(type);
-	struct node *check = node_new(a, NODE_MAP, str_c(NULL));
+	struct node *check = node_new(a, NODE_MAP, str_c(nullptr));
 	const bool is_narrow = !profile_writes_emails(p) || strcmp(type, "citations") == 0;
 	struct node *allow =
-		!is_narrow && strcmp(type, "no_placeholders") == 0 ? merge_fields(a, p) : NULL;
+		!is_narrow && strcmp(type, "no_placeholders") == 0 ? merge_fields(a, p) : nullptr;
 
 	node_append(check, STR_OF("name"), node_new(a, NODE_STRING, name));
 	node_append(check, STR_OF("type"), node_new(a, NODE_STRING, str_c(type)));

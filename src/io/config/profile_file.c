@@ -44,7 +44,7 @@ static struct str read_prompt(struct arena *a, const struct settings *settings,
 	struct err err;
 
 	if (file_read(a, path, &text, &err) != ST_OK)
-		diagnostics_add(errors, NULL, "%s", err.text);
+		diagnostics_add(errors, nullptr, "%s", err.text);
 	else if (!text_is_utf8(text) || memchr(text.p, '\0', text.n))
 		diagnostics_add(errors, path, "the file is not UTF-8; convert it to UTF-8");
 	else if (kind == TEMPLATE && prompt_check(text, &err) != ST_OK)
@@ -150,8 +150,8 @@ static void resolve_model(struct loader *l, const struct node *root, enum role r
 static void check_fallbacks(struct loader *l, const struct node *root, const struct profile *p)
 {
 	const struct model *writer = &p->model[ROLE_GENERATOR], *critic = &p->model[ROLE_CRITIC];
-	const struct model *writers[] = {writer, settings_fallback(l->settings, writer), NULL};
-	const struct model *critics[] = {critic, settings_fallback(l->settings, critic), NULL};
+	const struct model *writers[] = {writer, settings_fallback(l->settings, writer), nullptr};
+	const struct model *critics[] = {critic, settings_fallback(l->settings, critic), nullptr};
 
 	for (int i = 0; writers[i]; i++)
 		for (int k = 0; critics[k]; k++)
@@ -171,7 +171,7 @@ static struct profile_keys *load(struct loader *l, const struct node *root)
 	const int n_before = r->errors->n;
 
 	if (!profile_insert_schema(r, root, l->settings))
-		return NULL;
+		return nullptr;
 
 	struct profile_keys *keys = profile_read_keys(r, root);
 	struct profile *profile = &keys->profile;
@@ -185,7 +185,7 @@ static struct profile_keys *load(struct loader *l, const struct node *root)
 	if (!model[ROLE_CRITIC].name.n && profile->mode == MODE_REFLECT)
 		model[ROLE_CRITIC] = model[ROLE_GENERATOR];
 	if (r->errors->n > n_before || l->shared->has_errors)
-		return NULL;
+		return nullptr;
 
 	for (enum language language = 0; language < N_LANGUAGES; language++)
 		resolve_prompts(l, root, keys, language);
@@ -193,10 +193,10 @@ static struct profile_keys *load(struct loader *l, const struct node *root)
 		profile_read_layout(r, root, l->settings, profile);
 	profile_add_default_checks(r, root, keys);
 	if (r->errors->n > n_before || !profile_check_rules(r, root, profile))
-		return NULL;
+		return nullptr;
 	if (profile->mode == MODE_CRITIC_REFINER)
 		check_fallbacks(l, root, profile);
-	return r->errors->n == n_before && profile_write_version(r, root, keys) ? keys : NULL;
+	return r->errors->n == n_before && profile_write_version(r, root, keys) ? keys : nullptr;
 }
 
 /* An arm's `fields` or `output_schema` takes the place of both, because schemas do not merge. */
@@ -210,7 +210,7 @@ static bool is_replaced(struct str key, const struct node *arm)
 static const struct node *merge_arm(struct arena *a, const struct node *root,
 				    const struct node *arm)
 {
-	struct node *merged = node_new(a, NODE_MAP, str_c(NULL));
+	struct node *merged = node_new(a, NODE_MAP, str_c(nullptr));
 
 	merged->source = root->source;
 	merged->line = root->line;
@@ -240,7 +240,7 @@ static bool load_arms(struct loader *file, const struct node *root, struct profi
 		arm->profile = &own->profile;
 		for (int k = 0; k < i; k++)
 			if (str_eq(keys->arm[k].profile->json, arm->profile->json))
-				return field_reject(&file->reader, node, NULL,
+				return field_reject(&file->reader, node, nullptr,
 						    "it is identical to arm \"%s\"; "
 						    "change it or remove it",
 						    keys->arm[k].name.p);
@@ -271,7 +271,7 @@ void profile_file_load(struct arena *a, const struct settings *settings,
 		return;
 	const struct node *given = node_get(root, STR_OF("name"));
 	if (given && !str_eq(given->text, stem))
-		field_reject(&l.reader, given, NULL, "the file is named %s; leave this key out",
+		field_reject(&l.reader, given, nullptr, "the file is named %s; leave this key out",
 			     stem.p);
 	if (root->kind == NODE_MAP)
 		node_merge(a, root, STR_OF("name"),

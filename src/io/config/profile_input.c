@@ -100,7 +100,7 @@ static bool add_binding(struct field_reader *r, const struct field_row *row,
 	binding += input->n_binding++;
 	binding->name = name;
 	return (node->kind & FIELD_TEXT_KINDS && as_text.read(r, row, node, &binding->from)) ||
-	       field_reject(r, node, NULL, "expected the name of a column");
+	       field_reject(r, node, nullptr, "expected the name of a column");
 }
 
 static bool read_column(struct field_reader *r, const struct field_row *row,
@@ -115,7 +115,7 @@ static bool read_columns(struct field_reader *r, const struct field_row *row,
 	if (node->kind != NODE_LIST)
 		return read_column(r, row, node, input);
 	if (node->n_child > COLUMNS_PER_KEY_MAX)
-		return field_reject(r, node, NULL, "has %d columns; the maximum is %d",
+		return field_reject(r, node, nullptr, "has %d columns; the maximum is %d",
 				    node->n_child, COLUMNS_PER_KEY_MAX);
 	for (const struct node *item = node->child; item; item = item->next)
 		read_column(r, row, item, input);
@@ -188,7 +188,7 @@ static struct node *write_answer(struct arena *a, const struct field_row *row, c
 {
 	const enum yes_no answer = *(const enum yes_no *)member;
 
-	return answer ? as_bool.write(a, row, &(bool){answer == ANSWER_YES}) : NULL;
+	return answer ? as_bool.write(a, row, &(bool){answer == ANSWER_YES}) : nullptr;
 }
 
 static bool read_input(struct field_reader *r, const struct field_row *row, const struct node *node,
@@ -197,7 +197,7 @@ static bool read_input(struct field_reader *r, const struct field_row *row, cons
 	struct input *input = arena_array(r->a, struct input, 1);
 
 	*(const struct input **)member = input;
-	input->has_id_key = node_get(node, STR_OF("id")) != NULL;
+	input->has_id_key = node_get(node, STR_OF("id")) != nullptr;
 	if (!field_read(r, input_rows, node, input))
 		return false;
 	if (input->group_rows && !input_member(input, "id"))
@@ -210,7 +210,7 @@ static struct node *write_input(struct arena *a, const struct field_row *row, co
 {
 	const struct input *input = *(const struct input *const *)member;
 
-	return input ? field_write_map(a, row, input) : NULL;
+	return input ? field_write_map(a, row, input) : nullptr;
 }
 
 static bool read_binding(struct field_reader *r, const struct field_row *row,
@@ -219,12 +219,12 @@ static bool read_binding(struct field_reader *r, const struct field_row *row,
 	return field_read(r, binding_rows, node, member);
 }
 
-const struct field_type as_input = {"map", NODE_MAP, read_input, write_input, NULL};
-static const struct field_type as_binding = {"map", NODE_MAP, read_binding, field_write_map, NULL};
+const struct field_type as_input = {"map", NODE_MAP, read_input, write_input, nullptr};
+static const struct field_type as_binding = {"map", NODE_MAP, read_binding, field_write_map, nullptr};
 static const struct field_type as_condition = {"map", NODE_MAP, read_condition, field_write_map,
-					       NULL};
+					       nullptr};
 static const struct field_type as_answer = {"boolean", NODE_WORD | NODE_LITERAL, read_answer,
-					    write_answer, NULL};
+					    write_answer, nullptr};
 static const struct field_type as_column = {"column", FIELD_TEXT_KINDS, .read = read_column};
 static const struct field_type as_columns = {"column", FIELD_TEXT_KINDS | NODE_LIST, read_columns,
 					     .syntax = "or a list of columns"};
@@ -233,6 +233,6 @@ static const struct field_type as_draft = {"column", FIELD_TEXT_KINDS | NODE_MAP
 static const struct field_type as_encoding = {"encoding", FIELD_TEXT_KINDS, read_encoding,
 					      field_write_text, "such as windows-1252 or CP932"};
 static const struct field_type as_hidden_rows = {"string", FIELD_TEXT_KINDS, read_hidden_rows,
-						 write_hidden_rows, NULL};
+						 write_hidden_rows, nullptr};
 static const struct field_type as_literal = {"string", FIELD_TEXT_KINDS, read_literal,
 					     field_write_text, "NAME=VALUE"};

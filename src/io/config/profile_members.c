@@ -22,7 +22,7 @@ static const struct schema *schema_of(struct arena *a, const struct profile *p, 
 {
 	struct json_path path;
 
-	return json_path_read(a, text, &path) ? schema_at(p->schema, path) : NULL;
+	return json_path_read(a, text, &path) ? schema_at(p->schema, path) : nullptr;
 }
 
 /* Whether every value of the schema has something at @step. */
@@ -54,7 +54,7 @@ bool profile_find_member(struct arena *a, const struct profile *p, struct str na
 
 	*out = (struct printed_member){.path = STR("")};
 	if (!json_path_read(a, name, &path))
-		schema = NULL;
+		schema = nullptr;
 	for (int i = 0; schema && (i < path.n || is_list(schema));) {
 		const bool is_implied = is_list(schema) && (i == path.n || path.step[i].key.p);
 		const struct json_step step = is_implied ? each : path.step[i++];
@@ -97,7 +97,7 @@ static struct str resolve_name(struct arena *a, const struct profile *p, struct 
 	if (!has_dot && str_starts(name, VARIABLE_PREFIX)) {
 		name = str_sub(name, strlen(VARIABLE_PREFIX), name.n);
 		if (str_eq(name, field) || str_starts(name, "."))
-			return ERR_SET(err, str_c(NULL),
+			return ERR_SET(err, str_c(nullptr),
 				       "this template cannot print a variable named \"%.*s\"; "
 				       "rename the variable, and add `from:` to it",
 				       STR_ARG(name));
@@ -106,7 +106,7 @@ static struct str resolve_name(struct arena *a, const struct profile *p, struct 
 	if (!has_dot && !output_member(p, head) && !str_starts(name, "["))
 		return name;
 	return profile_find_member(a, p, path, &member, err) ? arena_printf(a, ".%s", member.path.p)
-							     : str_c(NULL);
+							     : str_c(nullptr);
 }
 
 static struct str resolve_text(struct arena *a, const struct profile *p, struct str field,
@@ -148,7 +148,7 @@ void profile_resolve_templates(struct field_reader *r, const struct node *root, 
 			if (text.p)
 				one[k].text = text;
 			else
-				field_reject(r, localized_node(node, one[k].tag), NULL, "%s",
+				field_reject(r, localized_node(node, one[k].tag), nullptr, "%s",
 					     err.text);
 		}
 	}

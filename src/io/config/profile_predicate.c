@@ -10,7 +10,7 @@
 static bool read_bound(struct field_reader *r, const struct field_row *row, const struct node *node,
 		       void *member)
 {
-	return (value_is_exact(node->text) || filter_bound_is_day(node->text, NULL)) &&
+	return (value_is_exact(node->text) || filter_bound_is_day(node->text, nullptr)) &&
 	       as_text.read(r, row, node, member);
 }
 
@@ -29,14 +29,14 @@ static struct node *write_emptiness(struct arena *a, const struct field_row *row
 {
 	const enum emptiness empty = *(const enum emptiness *)member;
 
-	return empty ? as_bool.write(a, row, &(bool){empty == EMPTY_REQUIRED}) : NULL;
+	return empty ? as_bool.write(a, row, &(bool){empty == EMPTY_REQUIRED}) : nullptr;
 }
 
 const struct field_type as_bound = {
 	"number", FIELD_TEXT_KINDS, read_bound, field_write_text,
 	"without a unit or grouping, such as 0.01, or in a filter a day, such as today - 1"};
 const struct field_type as_emptiness = {"boolean", NODE_WORD | NODE_LITERAL, read_emptiness,
-					write_emptiness, NULL};
+					write_emptiness, nullptr};
 
 bool profile_complete_predicate(struct field_reader *r, const struct node *node,
 				struct predicate *p)
@@ -45,7 +45,7 @@ bool profile_complete_predicate(struct field_reader *r, const struct node *node,
 	const struct str *given = p->n_one_of ? p->one_of : p->none_of;
 
 	if (!!p->n_one_of + !!p->n_none_of + !!p->empty + predicate_has_bounds(p) != 1)
-		return field_reject(r, node, NULL,
+		return field_reject(r, node, nullptr,
 				    "expected exactly one of `one_of`, `none_of`, `empty`, or the "
 				    "bounds `at_least` and `at_most`");
 	int first = 0, last = 0;
@@ -64,7 +64,7 @@ bool profile_complete_predicate(struct field_reader *r, const struct node *node,
 	for (int i = 0; i < p->n_value; i++) {
 		folded[i] = text_fold(r->a, text_trim(given[i]));
 		if (given[i].n && !folded[i].n)
-			return field_reject(r, node_item(list, i), NULL,
+			return field_reject(r, node_item(list, i), nullptr,
 					    "it has no visible character; leave it out");
 	}
 	p->value = folded;

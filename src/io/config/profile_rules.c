@@ -71,11 +71,11 @@ static void check_fields(struct field_reader *r, const struct node *root, const 
 {
 	const struct node *fields = node_get(root, STR_OF("fields"));
 
-	for (const struct node *f = fields ? fields->child : NULL; f; f = f->next)
+	for (const struct node *f = fields ? fields->child : nullptr; f; f = f->next)
 		if (str_has(f->text, "-") || str_is(f->text, "nonce") ||
 		    str_is(f->text, "confidence"))
 			field_reject(
-				r, f, NULL,
+				r, f, nullptr,
 				"a field name cannot contain - or be \"nonce\" or \"confidence\"");
 	for (int i = 0; i < p->n_check; i++) {
 		const char *key;
@@ -95,7 +95,7 @@ static void check_fields(struct field_reader *r, const struct node *root, const 
 static bool names_scale(struct str text, int max)
 {
 	static const char *const ways[] = {"0 to ",  "0-",   "0–",	"0〜", "0から", "0 から ",
-					   "0から ", "0 - ", "out of ", "/",   NULL};
+					   "0から ", "0 - ", "out of ", "/",   nullptr};
 	char end[sizeof("0 から 100")];
 
 	for (const char *const *way = ways; *way; way++) {
@@ -139,7 +139,7 @@ static void check_prompts(struct field_reader *r, const struct node *root, const
 		[ROLE_CRITIC] = {"{{draft}}", "{{constraints}}", "{{rubric}}"},
 		[ROLE_REFINER] = {"{{draft}}", "{{issues}}"},
 	};
-	static const char *const compared[] = {"{{draft}}", "{{other}}", NULL};
+	static const char *const compared[] = {"{{draft}}", "{{other}}", nullptr};
 	const struct str *prompt = p->prompt[language];
 	const struct candidate_texts *two = &p->candidate[language];
 	const int other_scale = p->score_max == 10 ? 100 : 10;

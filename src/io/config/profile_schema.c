@@ -33,10 +33,10 @@ static bool allows_only_strings(const struct node *type)
 static enum reading reading_of_keyword(const struct node *keyword)
 {
 	static const char *const texts[] = {"type",    "title",	   "description",
-					    "pattern", "required", NULL};
+					    "pattern", "required", nullptr};
 	static const char *const maps[] = {"properties", "patternProperties", "$defs",
-					   "definitions", NULL};
-	static const char *const values[] = {"enum", "const", "default", "examples", NULL};
+					   "definitions", nullptr};
+	static const char *const values[] = {"enum", "const", "default", "examples", nullptr};
 	const struct node *type = node_get(keyword->parent, STR_OF("type"));
 
 	if (str_among(keyword->key, texts) >= 0)
@@ -53,16 +53,16 @@ static enum reading reading_of_keyword(const struct node *keyword)
 static struct str literal_of(const struct node *node)
 {
 	static const char *const booleans[] = {"true", "false", "True", "False",
-					       "TRUE", "FALSE", NULL};
+					       "TRUE", "FALSE", nullptr};
 	const int boolean = str_among(node->text, booleans);
 	struct json *value;
 
 	if (!node->is_plain)
-		return str_c(NULL);
+		return str_c(nullptr);
 	if (boolean >= 0)
 		return str_c(booleans[boolean % 2]);
 	if (json_read_exact(node->text, &value, &(struct err){0}) != JSON_OK)
-		return str_c(NULL);
+		return str_c(nullptr);
 	json_free(value);
 	return node->text;
 }
@@ -92,7 +92,7 @@ static struct str json_of(struct arena *a, const struct node *map)
 {
 	struct buf text = BUF(SIZE_MAX / 2);
 
-	put_node(&(struct json_out){.buf = &text}, NULL, map, AS_SCHEMA);
+	put_node(&(struct json_out){.buf = &text}, nullptr, map, AS_SCHEMA);
 	return arena_take(a, &text);
 }
 
@@ -106,7 +106,7 @@ static bool read_decoded(struct arena *a, const char *path, struct str *text, st
 		return true;
 
 	FILE *bytes = mem_must(fmemopen((void *)text->p, text->n, "r"));
-	const char *encoding = decode_detect(bytes, NULL);
+	const char *encoding = decode_detect(bytes, nullptr);
 
 	rewind(bytes);
 
@@ -137,11 +137,11 @@ bool profile_insert_schema(struct field_reader *r, const struct node *root,
 
 	if (!path)
 		return field_reject(
-			r, node, NULL,
+			r, node, nullptr,
 			"expected a map, or a file in the profiles directory: NAME.json "
 			"or FOLDER/NAME.json");
 	if (!read_decoded(r->a, path, &node->text, &err))
-		return field_reject(r, node, NULL, "%s", err.text);
+		return field_reject(r, node, nullptr, "%s", err.text);
 	source->name = path;
 	node->kind = NODE_STRING;
 	node->source = source;
@@ -182,7 +182,7 @@ static bool read_schema(struct field_reader *r, const struct field_row *row,
 	struct err err;
 
 	if (fields && fields->kind != NODE_NULL)
-		return field_reject(r, node, NULL,
+		return field_reject(r, node, nullptr,
 				    "cannot be used with `fields`; remove one of the two keys");
 	profile->schema = schema_compile(
 		r->a, node->kind == NODE_MAP ? json_of(r->a, node) : node->text, &place, &err);
@@ -192,14 +192,14 @@ static bool read_schema(struct field_reader *r, const struct field_row *row,
 	struct node at = *node;
 
 	at.line = line_of(r->a, node, place);
-	return field_reject(r, &at, NULL, "%s%s%s", place.p, place.n ? ": " : "", err.text);
+	return field_reject(r, &at, nullptr, "%s%s%s", place.p, place.n ? ": " : "", err.text);
 }
 
 static struct node *write_schema(struct arena *a, const struct field_row *row, const void *member)
 {
 	const struct profile *profile = member;
 
-	return profile->schema ? node_new(a, NODE_STRING, profile->schema->json) : NULL;
+	return profile->schema ? node_new(a, NODE_STRING, profile->schema->json) : nullptr;
 }
 
 const struct field_type as_schema = {"map", NODE_MAP | FIELD_TEXT_KINDS, read_schema, write_schema,

@@ -59,10 +59,10 @@ static struct node *write_send(struct arena *a, const struct field_row *row, con
 {
 	const struct send_rules *rules = *(const struct send_rules *const *)member;
 
-	return rules ? field_write_map(a, row, rules) : NULL;
+	return rules ? field_write_map(a, row, rules) : nullptr;
 }
 
-const struct field_type as_send = {"map", NODE_MAP, read_send, write_send, NULL};
+const struct field_type as_send = {"map", NODE_MAP, read_send, write_send, nullptr};
 
 void profile_read_layout(struct field_reader *r, const struct node *root,
 			 const struct settings *settings, struct profile *profile)

@@ -70,14 +70,14 @@ static struct node *write_standard(struct arena *a, const struct field_row *row,
 {
 	const struct standard_text *text = *(const struct standard_text *const *)member;
 
-	return text ? field_write_map(a, row, text) : NULL;
+	return text ? field_write_map(a, row, text) : nullptr;
 }
 
 static const struct field_type as_condition = {"map", NODE_MAP, read_condition, field_write_map,
-					       NULL};
+					       nullptr};
 static const struct field_type as_draft = {"map", NODE_MAP | NODE_WORD, read_draft, write_draft,
-					   NULL};
-const struct field_type as_standard = {"map", NODE_MAP, read_standard, write_standard, NULL};
+					   nullptr};
+const struct field_type as_standard = {"map", NODE_MAP, read_standard, write_standard, nullptr};
 
 /* ---- validation ---- */
 
@@ -120,13 +120,13 @@ static void check_draft(struct field_reader *r, const struct node *node, const s
 
 		if (profile_fixes(p, t->field)) {
 			field_reject(
-				r, texts, NULL,
+				r, texts, nullptr,
 				"template.%s is the whole field for every job; remove this key",
 				t->field.p);
 			continue;
 		}
 		if (!str_row(t->field, fields, n_field)) {
-			field_reject(r, texts, NULL, "a draft has no such field; %s",
+			field_reject(r, texts, nullptr, "a draft has no such field; %s",
 				     p->n_field ? "name one of `fields`"
 						: "without `fields`, the only one is `text`");
 			continue;
@@ -134,11 +134,11 @@ static void check_draft(struct field_reader *r, const struct node *node, const s
 		for (int i = 0; i < t->text.n; i++)
 			if (!validate_text(p, t->field, t->text.translation[i].text, &err))
 				field_reject(r, localized_node(texts, t->text.translation[i].tag),
-					     NULL, "%s", err.text);
+					     nullptr, "%s", err.text);
 	}
 	for (int i = 0; i < n_field && r->errors->n == n_before; i++)
 		if (!str_row(fields[i], draft, p->standard->n_draft))
-			field_reject(r, node, NULL, "has no %s; add a text for each field",
+			field_reject(r, node, nullptr, "has no %s; add a text for each field",
 				     fields[i].p);
 }
 
@@ -148,7 +148,7 @@ void profile_check_standard(struct field_reader *r, const struct node *root,
 	const struct node *node = node_get(root, STR_OF("standard_text"));
 
 	if (p->schema) {
-		field_reject(r, node, NULL,
+		field_reject(r, node, nullptr,
 			     "cannot be used with output_schema; remove it, and supply a draft "
 			     "with the jobs that need no model");
 		return;

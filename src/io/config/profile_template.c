@@ -22,7 +22,7 @@ bool profile_read_field_texts(struct field_reader *r, const struct node *node,
 	struct field_template *all = arena_array(r->a, struct field_template, node->n_child);
 
 	if (node->kind != NODE_MAP)
-		return field_reject(r, node, NULL,
+		return field_reject(r, node, nullptr,
 				    "expected a map by field; put this text under the name of its "
 				    "field, or under `text:` if the profile has no fields");
 	for (const struct node *field = node->child; field; field = field->next) {
@@ -38,12 +38,12 @@ bool profile_read_field_texts(struct field_reader *r, const struct node *node,
 
 struct node *profile_write_field_texts(struct arena *a, const struct field_template *texts, int n)
 {
-	struct node *map = node_new(a, NODE_MAP, str_c(NULL));
+	struct node *map = node_new(a, NODE_MAP, str_c(nullptr));
 
 	for (int i = 0; i < n; i++)
 		node_append(map, texts[i].field,
 			    as_localized.write(a, &text_row, &texts[i].written));
-	return map->child ? map : NULL;
+	return map->child ? map : nullptr;
 }
 
 static bool read_templates(struct field_reader *r, const struct field_row *row,
@@ -63,7 +63,7 @@ static struct node *write_templates(struct arena *a, const struct field_row *row
 }
 
 const struct field_type as_templates = {"map", NODE_MAP | NODE_WORD, read_templates,
-					write_templates, NULL};
+					write_templates, nullptr};
 
 /* ---- fixed fields ---- */
 
@@ -171,7 +171,7 @@ static bool add_placeholder(struct arena *a, const struct profile *profile, stru
 			       STR_ARG(p->name), field.p);
 	if (!declarations_allow(profile, p->name, USE_IN_TEMPLATE, err))
 		return false;
-	return add_value(line, p->name, list ? list->name : str_c(NULL),
+	return add_value(line, p->name, list ? list->name : str_c(nullptr),
 			 found && found->value.is_optional && !found->value.default_value.p, err);
 }
 
@@ -184,7 +184,7 @@ static bool validate_line(const struct profile *profile, struct str field, struc
 
 	for (struct placeholder p; is_valid && placeholder_next(&text, &p);)
 		is_valid = add_placeholder(scratch, profile, field, &p, &line, err);
-	const bool has_list = line.list.p != NULL;
+	const bool has_list = line.list.p != nullptr;
 
 	arena_free(scratch);
 	if (!is_valid)
@@ -256,11 +256,11 @@ void profile_check_templates(struct field_reader *r, const struct node *root,
 		const struct node *node = node_get(node_get(root, STR_OF("template")), t->field);
 
 		if (p->schema && !profile_allows_template(p, t->field, &err)) {
-			field_reject(r, node, NULL, "%s", err.text);
+			field_reject(r, node, nullptr, "%s", err.text);
 			continue;
 		}
 		if (!p->schema && !str_row(t->field, fields, n_field)) {
-			field_reject(r, node, NULL, "there is no such field; %s",
+			field_reject(r, node, nullptr, "there is no such field; %s",
 				     p->n_field ? "name one of `fields`"
 						: "without `fields`, the only one is `text`");
 			continue;
@@ -269,7 +269,7 @@ void profile_check_templates(struct field_reader *r, const struct node *root,
 			const struct translation *one = &t->text.translation[i];
 
 			if (!validate_text(p, t->field, one->text, &err))
-				field_reject(r, localized_node(node, one->tag), NULL, "%s",
+				field_reject(r, localized_node(node, one->tag), nullptr, "%s",
 					     err.text);
 		}
 	}

@@ -19,12 +19,12 @@ enum { FORMULA_BYTES_MAX = 300 };
 /* A CSV column with one of these names cannot become a variable. */
 static const char *const job_members[] = {"id",		  "profile",   "task",	"language",
 					  "stakes",	  "not_after", "batch", "tenant",
-					  "data_subject", "draft",     NULL};
+					  "data_subject", "draft",     nullptr};
 
 /* The variable types in the order of their enum, and then the list. */
 enum { TYPE_LIST = N_VARIABLE_TYPES };
 static const char *const type_names[] = {"string",   "name",  "number", "percent", "money", "date",
-					 "datetime", "email", "url",	"boolean", "list",  NULL};
+					 "datetime", "email", "url",	"boolean", "list",  nullptr};
 static_assert(ARRAY_LEN(type_names) == TYPE_LIST + 2, "a type has no name");
 
 static const struct field_type as_items;
@@ -108,11 +108,11 @@ static bool is_valid_name(struct str name)
 static bool validate_list(struct field_reader *r, const struct node *node,
 			  const struct declaration *list)
 {
-	static const char *const keys[] = {"type", "from", "optional", "private", "items", NULL};
+	static const char *const keys[] = {"type", "from", "optional", "private", "items", nullptr};
 
 	for (const struct node *key = node->child; key && !r->is_stored; key = key->next)
 		if (str_among(key->key, keys) < 0)
-			return field_reject(r, key, NULL,
+			return field_reject(r, key, nullptr,
 					    "does not apply to a list; move it into `items`");
 	if (!list->n_member)
 		return field_reject(r, node, "items",
@@ -138,14 +138,14 @@ static bool read_declaration(struct field_reader *r, const struct field_row *row
 
 	declaration->name = arena_str(r->a, node->key);
 	if (node->kind != NODE_MAP)
-		return field_reject(r, node, NULL, "expected a map, such as {type: %s}",
+		return field_reject(r, node, nullptr, "expected a map, such as {type: %s}",
 				    str_among(node->text, type_names) < 0 ? "string"
 									  : node->text.p);
 	if (!field_read(r, declaration_rows, node, declaration))
 		return false;
 	if (node->key.p && !is_valid_name(node->key))
 		return field_reject(
-			r, node, NULL,
+			r, node, nullptr,
 			"a name has 1 to %d bytes, and no brackets or braces; rename it, "
 			"and name its column with `from`",
 			NAME_BYTES_MAX);
@@ -157,7 +157,7 @@ static bool read_declaration(struct field_reader *r, const struct field_row *row
 		return field_reject(r, node, "items", "applies only to a list; set type: list");
 	if (declaration->value.formula.p && declaration->from.p)
 		return field_reject(r, node, "from", "conflicts with formula; remove one of them");
-	declaration->value.is_optional |= declaration->value.default_value.p != NULL;
+	declaration->value.is_optional |= declaration->value.default_value.p != nullptr;
 	return value_spec_validate(&declaration->value, &key, &err) ||
 	       field_reject(r, node, key, "%s", err.text);
 }
@@ -184,16 +184,16 @@ static struct node *write_declaration(struct arena *a, const struct field_row *r
 				      const void *member)
 {
 	struct declaration declaration = *(const struct declaration *)member;
-	struct node *map = node_new(a, NODE_MAP, str_c(NULL));
+	struct node *map = node_new(a, NODE_MAP, str_c(nullptr));
 
 	if (declaration.n_member)
 		declaration.value.type = (enum variable_type)TYPE_LIST;
-	return field_write(a, declaration_rows, &declaration, map) ? map : NULL;
+	return field_write(a, declaration_rows, &declaration, map) ? map : nullptr;
 }
 
 const struct field_type as_declaration = {"declaration", NODE_MAP | NODE_WORD, read_declaration,
-					  write_declaration, NULL};
-static const struct field_type as_items = {"map", NODE_MAP, read_items, NULL, NULL};
+					  write_declaration, nullptr};
+static const struct field_type as_items = {"map", NODE_MAP, read_items, nullptr, nullptr};
 
 /* ---- what the declarations imply ---- */
 
@@ -315,7 +315,7 @@ void profile_complete_formulas(struct field_reader *r, const struct node *root, 
 
 	p->variable = top.declaration;
 	for (struct declaration *d = top.declaration; d < top.declaration + top.n; d++) {
-		p->has_formulas |= d->value.formula.p != NULL;
+		p->has_formulas |= d->value.formula.p != nullptr;
 		if (d->value.formula.p && !computed_declare(r->a, p, d, &err))
 			field_reject(r, r->is_stored ? all : node_get(all, d->name), "formula",
 				     "%s", err.text);
@@ -366,7 +366,7 @@ static void reject_days(struct field_reader *r, const struct node *node,
 {
 	if (filter_counts_days(test))
 		field_reject(
-			r, node, NULL,
+			r, node, nullptr,
 			"only input.filter can compare with `today`; export the number of days "
 			"as a column, and test that");
 }
@@ -412,7 +412,7 @@ static void check_filter(struct field_reader *r, const struct node *root, const 
 
 	for (int i = 0; i < input.n_filter; i++) {
 		const struct filter_condition *c = &input.filter[i];
-		const struct declaration *d = c->reader ? c->reader->declaration : NULL;
+		const struct declaration *d = c->reader ? c->reader->declaration : nullptr;
 
 		if (filter_counts_days(&c->test) &&
 		    !(d && (d->value.type == VARIABLE_DATE || d->value.type == VARIABLE_DATETIME)))

@@ -95,13 +95,13 @@ const struct profile *profiles_version(const struct profiles *p, const uint8_t s
 {
 	const struct version *version = find_version(p, sha);
 
-	return version ? version->profile : NULL;
+	return version ? version->profile : nullptr;
 }
 
 enum status profiles_pinned(struct profiles *p, const uint8_t sha[SHA_BYTES], struct str json,
 			    const struct profile **out, struct err *err)
 {
-	struct diagnostics errors = {.report = NULL};
+	struct diagnostics errors = {.report = nullptr};
 
 	*out = profiles_version(p, sha);
 	if (*out)
@@ -112,7 +112,7 @@ enum status profiles_pinned(struct profiles *p, const uint8_t sha[SHA_BYTES], st
 	struct arena *a = arena_new();
 	const struct profile *profile = profile_read(a, json, &errors);
 	if (profile && memcmp(profile->sha, sha, SHA_BYTES) != 0)
-		diagnostics_add(&errors, NULL, "the stored profile does not match its hash");
+		diagnostics_add(&errors, nullptr, "the stored profile does not match its hash");
 	if (errors.n > 0) {
 		arena_free(a);
 		return err_set(err, ST_INVALID, "%s", errors.first.text);
@@ -131,7 +131,7 @@ static void add_user_profiles(struct arena *a, const struct settings *settings,
 	const char *directory = settings->user_profiles, *const * own;
 	int n_own;
 
-	if (!directory || file_list(a, directory, ".yaml", &own, &n_own, NULL) != ST_OK)
+	if (!directory || file_list(a, directory, ".yaml", &own, &n_own, nullptr) != ST_OK)
 		return;
 	const char **all = arena_array(a, const char *, *n + n_own + 1);
 
@@ -148,10 +148,10 @@ const char *profiles_sole_name(struct arena *a, const struct settings *settings)
 	const char *const *name;
 	int n;
 
-	if (file_list(a, directory, ".yaml", &name, &n, NULL) != ST_OK)
-		return NULL;
+	if (file_list(a, directory, ".yaml", &name, &n, nullptr) != ST_OK)
+		return nullptr;
 	add_user_profiles(a, settings, &name, &n);
-	return n == 1 ? arena_str(a, (struct str){*name, strlen(*name) - strlen(".yaml")}).p : NULL;
+	return n == 1 ? arena_str(a, (struct str){*name, strlen(*name) - strlen(".yaml")}).p : nullptr;
 }
 
 /* Collects the errors of one file, in their order. */
@@ -181,7 +181,7 @@ static void read_profiles(struct profiles *p, const char *only, struct diagnosti
 
 	prompt_texts_read(p->a, p->settings, errors, &texts);
 	if (file_list(p->a, directory, ".yaml", &name, &p->n_file, &err) != ST_OK) {
-		diagnostics_add(errors, NULL, "%s", err.text);
+		diagnostics_add(errors, nullptr, "%s", err.text);
 		return;
 	}
 	add_user_profiles(p->a, p->settings, &name, &p->n_file);
@@ -217,12 +217,12 @@ static const struct profile *first_user(const struct profiles *p, const struct m
 			if (profile_has_role(profile, role) &&
 			    settings_may_call(p->settings, &profile->model[role], model))
 				return profile;
-	return NULL;
+	return nullptr;
 }
 
 bool profiles_use(const struct profiles *p, const struct model *model)
 {
-	return first_user(p, model) != NULL;
+	return first_user(p, model) != nullptr;
 }
 
 void profiles_annotate_error(const struct profiles *p, const struct model *model, struct err *err)
@@ -257,13 +257,13 @@ static void digest_directory(struct digest *d, struct arena *a, const char *dire
 	struct str text;
 	int n;
 
-	if (file_list(a, directory, suffix, &name, &n, NULL) != ST_OK)
+	if (file_list(a, directory, suffix, &name, &n, nullptr) != ST_OK)
 		return;
 	for (int i = 0; i < n; i++) {
 		const char *path = file_path(a, directory, name[i]);
 
 		digest_bytes(d, str_c(path));
-		digest_bytes(d, file_read(a, path, &text, NULL) == ST_OK ? text : str_c(NULL));
+		digest_bytes(d, file_read(a, path, &text, nullptr) == ST_OK ? text : str_c(nullptr));
 	}
 }
 
@@ -276,7 +276,7 @@ static void digest_profiles(struct digest *d, struct arena *a, const char *direc
 	digest_directory(d, a, directory, ".yaml");
 	digest_directory(d, a, directory, ".html");
 	digest_directory(d, a, directory, ".json");
-	if (file_list(a, directory, "", &name, &n, NULL) != ST_OK)
+	if (file_list(a, directory, "", &name, &n, nullptr) != ST_OK)
 		return;
 	for (int i = 0; i < n; i++) {
 		digest_directory(d, a, file_path(a, directory, name[i]), ".html");
@@ -315,8 +315,8 @@ struct profiles *profiles_new(const struct settings *settings)
 enum status profiles_add(struct profiles *p, struct str json, struct str arm, int64_t share,
 			 struct err *err)
 {
-	struct diagnostics errors = {.report = NULL};
-	const struct profile *profile = json.p ? profile_read(p->a, json, &errors) : NULL;
+	struct diagnostics errors = {.report = nullptr};
+	const struct profile *profile = json.p ? profile_read(p->a, json, &errors) : nullptr;
 
 	if (!profile)
 		return err_set(err, ST_INVALID, "a profile version cannot be read: %s",
@@ -349,7 +349,7 @@ struct profiles *profiles_open(const struct settings *settings, const char *only
 	read_profiles(p, only, errors);
 	if (errors->n > n_before) {
 		profiles_free(p);
-		return NULL;
+		return nullptr;
 	}
 	keep_files(p);
 	warn_of_retirements(p);
@@ -359,7 +359,7 @@ struct profiles *profiles_open(const struct settings *settings, const char *only
 struct profiles *profiles_of_text(const struct settings *settings, struct str name, struct str yaml)
 {
 	static const struct node_source source = {.name = "profile"};
-	struct diagnostics errors = {.report = NULL};
+	struct diagnostics errors = {.report = nullptr};
 	struct arena *a = arena_new();
 	struct profiles *p = arena_array(a, struct profiles, 1);
 	struct prompt_texts texts;
@@ -372,7 +372,7 @@ struct profiles *profiles_of_text(const struct settings *settings, struct str na
 	if (p->file->profile)
 		return p;
 	profiles_free(p);
-	return NULL;
+	return nullptr;
 }
 
 static bool files_are_stable(struct profiles *p)
@@ -391,7 +391,7 @@ bool profiles_refresh(struct profiles *p, struct diagnostics *errors)
 	if (!files_are_stable(p) || memcmp(p->seen_sha, p->read_sha, SHA_BYTES) == 0)
 		return false;
 	struct profiles fresh = {.a = arena_new(), .settings = p->settings};
-	read_profiles(&fresh, NULL, errors);
+	read_profiles(&fresh, nullptr, errors);
 	/* If a file changed while loading, a later call reloads all of them. */
 	const bool is_consistent = files_are_stable(p);
 	if (is_consistent)
@@ -416,10 +416,10 @@ static struct profile_file *file_named(const struct profiles *p, struct str name
 
 	for (struct profile_file *f = p->file; f < p->file + p->n_file; f++) {
 		if (str_eq(f->name, name))
-			return f->profile ? f : ERR_SET(err, NULL, "%s", f->errors->text);
+			return f->profile ? f : ERR_SET(err, nullptr, "%s", f->errors->text);
 		suggest_offer(&near, f->name);
 	}
-	return ERR_SET(err, NULL, "no profile is named \"%.*s\"%s%.*s%s", STR_ARG(name),
+	return ERR_SET(err, nullptr, "no profile is named \"%.*s\"%s%.*s%s", STR_ARG(name),
 		       near.best.p ? "; did you mean \"" : "", STR_ARG(near.best),
 		       near.best.p ? "\"?" : "");
 }
@@ -428,15 +428,15 @@ const struct profile *profiles_named(const struct profiles *p, struct str name, 
 {
 	const struct profile_file *f = file_named(p, name, err);
 
-	return f ? f->profile : NULL;
+	return f ? f->profile : nullptr;
 }
 
 void profiles_report_deferred(const struct profiles *p, struct str name, struct diagnostics *errors)
 {
 	const struct profile_file *f = str_row(name, p->file, p->n_file);
 
-	for (const struct deferred_error *e = f ? f->errors : NULL; e; e = e->next)
-		diagnostics_add(errors, NULL, "%s", e->text);
+	for (const struct deferred_error *e = f ? f->errors : nullptr; e; e = e->next)
+		diagnostics_add(errors, nullptr, "%s", e->text);
 }
 
 const struct profile *profiles_of_job(const struct profiles *p, struct str name, struct str job_id,
@@ -445,9 +445,9 @@ const struct profile *profiles_of_job(const struct profiles *p, struct str name,
 	const struct profile_file *f = file_named(p, name, err);
 	int64_t share[ARMS_MAX];
 
-	*arm = str_c(NULL);
+	*arm = str_c(nullptr);
 	if (!f || f->n_arm == 0)
-		return f ? f->profile : NULL;
+		return f ? f->profile : nullptr;
 	for (int i = 0; i < f->n_arm; i++)
 		share[i] = f->arm[i].share;
 	const struct profile_arm *own = &f->arm[arm_of(name, job_id, share, f->n_arm)];
@@ -459,16 +459,16 @@ const struct profile *profiles_of_job(const struct profiles *p, struct str name,
 static const struct profile_file *file_at(const struct profiles *p, int i,
 					  const struct profile_arm **arm)
 {
-	*arm = NULL;
+	*arm = nullptr;
 	for (const struct profile_file *f = p->file; f < p->file + p->n_file; f++) {
-		const int n = f->n_arm ? f->n_arm : f->profile != NULL;
+		const int n = f->n_arm ? f->n_arm : f->profile != nullptr;
 		if (i < n) {
-			*arm = f->n_arm ? &f->arm[i] : NULL;
+			*arm = f->n_arm ? &f->arm[i] : nullptr;
 			return f;
 		}
 		i -= n;
 	}
-	return NULL;
+	return nullptr;
 }
 
 const struct profile *profiles_at(const struct profiles *p, int i)
@@ -477,7 +477,7 @@ const struct profile *profiles_at(const struct profiles *p, int i)
 	const struct profile_file *f = file_at(p, i, &arm);
 
 	if (!f)
-		return NULL;
+		return nullptr;
 	return arm ? arm->profile : f->profile;
 }
 
@@ -495,7 +495,7 @@ int64_t profiles_share_at(const struct profiles *p, int i, struct str *name)
 	const struct profile_arm *arm;
 
 	file_at(p, i, &arm);
-	*name = arm ? arm->name : str_c(NULL);
+	*name = arm ? arm->name : str_c(nullptr);
 	return arm ? arm->share : 1;
 }
 

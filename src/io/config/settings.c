@@ -14,7 +14,7 @@
 
 enum { NAMED_MAX = 200 }; /* providers, models, mappings or Kafka options */
 
-static const char *const log_levels[] = {"debug", "info", "warn", "error", NULL};
+static const char *const log_levels[] = {"debug", "info", "warn", "error", nullptr};
 
 /* clang-format off */
 #define SETTING(member) MEMBER(struct settings, member)
@@ -274,7 +274,7 @@ const struct model *settings_fallback(const struct settings *s, const struct mod
 {
 	const struct model *row = settings_model(s, named->name);
 
-	return row && row->fallback.n ? settings_model(s, row->fallback) : NULL;
+	return row && row->fallback.n ? settings_model(s, row->fallback) : nullptr;
 }
 
 bool settings_may_call(const struct settings *s, const struct model *named, const struct model *row)

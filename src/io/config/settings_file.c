@@ -65,7 +65,7 @@ static const char *find_default(struct arena *a)
 	for (size_t i = 0; i < ARRAY_LEN(defaults); i++)
 		if (access(defaults[i], F_OK) == 0)
 			return defaults[i];
-	return NULL;
+	return nullptr;
 }
 
 /* Returns NULL if there is no file. */
@@ -91,7 +91,7 @@ static const char *user_profiles_of(struct arena *a, const char *directory)
 
 	if (access(file_path(a, directory, "profiles"), W_OK) == 0 || errno == ENOENT ||
 	    access(file_path(a, directory, "prompts"), F_OK) != 0)
-		return NULL;
+		return nullptr;
 	if (!config_home || config_home[0] != '/')
 		config_home = file_path(a, file_home(), ".config");
 	return file_path(a, config_home, "draftmill/profiles");
@@ -112,7 +112,7 @@ const char *settings_profile_file(struct arena *a, const struct settings *s, str
 		name = str_sub(name, 2, name.n);
 	if (!str_ends(name, str_c(suffix)) || str_count(name, '/') > 1 || strchr("./", name.p[0]) ||
 	    str_has(name, "/."))
-		return NULL;
+		return nullptr;
 	if (s->user_profiles && access(file_path(a, s->user_profiles, name.p), F_OK) == 0)
 		return file_path(a, s->user_profiles, name.p);
 	return file_path(a, file_path(a, s->directory, "profiles"), name.p);
@@ -145,8 +145,8 @@ static struct node *read_yaml(struct arena *a, const char *path, bool is_named,
 
 	if (status == ST_OK && yaml_read(a, source, text, &root, &err) == ST_OK)
 		return root;
-	diagnostics_add(errors, NULL, "%s", err.text);
-	return NULL;
+	diagnostics_add(errors, nullptr, "%s", err.text);
+	return nullptr;
 }
 
 struct node *settings_read_yaml(struct arena *a, const char *path, struct diagnostics *errors)
@@ -191,18 +191,18 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 	out->simulator_url = getenv(SIMULATOR_VARIABLE);
 
 	struct node *root =
-		path ? read_yaml(a, path, is_named, errors) : node_new(a, NODE_MAP, str_c(NULL));
+		path ? read_yaml(a, path, is_named, errors) : node_new(a, NODE_MAP, str_c(nullptr));
 
 	if (!root)
 		return false;
 	if (root->kind != NODE_MAP)
-		return field_reject(&r, root, NULL, "expected a map with keys such as `kafka:`");
+		return field_reject(&r, root, nullptr, "expected a map with keys such as `kafka:`");
 	settings_override(&r, root, flag, n_flag);
 	out->servers = settings_use_local_servers(&r, root, out);
 	if (out->simulator_url)
 		settings_simulate(a, root, out->simulator_url);
 	field_read(&r, settings_rows, root, out);
-	out->smtp.is_forbidden = out->simulator_url != NULL;
+	out->smtp.is_forbidden = out->simulator_url != nullptr;
 	settings_check_models(&r, root, out);
 	if (errors->n > n_before)
 		return false;

@@ -35,7 +35,7 @@ struct str settings_variable(struct arena *a, struct str key)
 static struct str option_key(struct arena *a, struct str variable)
 {
 	if (!str_starts(variable, settings_variable(a, STR_OF(KAFKA_OPTIONS)).p))
-		return str_c(NULL);
+		return str_c(nullptr);
 
 	const struct str name = str_sub(variable, strlen(VARIABLE_PREFIX), variable.n);
 	char *key = arena_alloc(a, name.n + 1);
@@ -80,7 +80,7 @@ static void try_row(void *owner, const char *key, const struct field_row *row)
 		return;
 	}
 	const struct node *names = node_get(s->root, section);
-	for (const struct node *name = names ? names->child : NULL; name; name = name->next)
+	for (const struct node *name = names ? names->child : nullptr; name; name = name->next)
 		try_key(s,
 			arena_printf(s->a, "%.*s.%.*s.%s", STR_ARG(section), STR_ARG(name->key),
 				     rest.p),
@@ -146,7 +146,7 @@ static void set_key(struct field_reader *r, struct node *root, struct str key, c
 		const struct node *given = node_get(map, section);
 
 		if (given && given->kind != NODE_MAP && given->kind != NODE_NULL)
-			field_reject(r, given, NULL,
+			field_reject(r, given, nullptr,
 				     "it is not a map, so %s cannot set a key in it; "
 				     "change one of them",
 				     source->name);
@@ -217,7 +217,7 @@ static bool is_displaced(struct arena *a, const char *directory)
 	struct str origin;
 
 	return !realpath(file_path(a, directory, ".draftmill"), state) || stat(state, &now) != 0 ||
-	       file_read(a, file_path(a, state, "origin"), &origin, NULL) != ST_OK ||
+	       file_read(a, file_path(a, state, "origin"), &origin, nullptr) != ST_OK ||
 	       !str_eq(origin, arena_printf(a, "%llu %s\n", (unsigned long long)now.st_ino, state));
 }
 
@@ -258,7 +258,7 @@ enum servers settings_use_local_servers(struct field_reader *r, struct node *roo
 	if (access(path, F_OK) != 0 && errno != EACCES)
 		return SERVERS_DEFAULT;
 	if (file_read_trusted(r->a, path, "run the command as that user", &text, &err) != ST_OK) {
-		diagnostics_add(r->errors, NULL, "%s", err.text);
+		diagnostics_add(r->errors, nullptr, "%s", err.text);
 		return SERVERS_LOCAL;
 	}
 	/* The file names the servers of the original. As in a stopped project, none may answer. */
@@ -289,14 +289,14 @@ void settings_simulate(struct arena *a, struct node *root, const char *url)
 	struct node *providers = node_get(root, STR_OF("providers"));
 	const struct node *models = node_get(root, STR_OF("models"));
 
-	for (struct node *p = providers ? providers->child : NULL; p; p = p->next) {
+	for (struct node *p = providers ? providers->child : nullptr; p; p = p->next) {
 		/* A map would be merged, so a null first removes the provider's keys. */
 		node_merge(a, providers, p->key, &(struct node){.kind = NODE_NULL});
 		node_merge(a, providers, p->key,
 			   &(struct node){.kind = NODE_MAP, .source = &simulator});
 		simulate_member(a, p, "base_url", url);
 	}
-	for (struct node *m = models ? models->child : NULL; m; m = m->next) {
+	for (struct node *m = models ? models->child : nullptr; m; m = m->next) {
 		if (m->kind != NODE_MAP)
 			continue;
 		simulate_member(a, m, "id", arena_printf(a, "simulated-%.*s", STR_ARG(m->key)).p);

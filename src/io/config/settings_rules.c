@@ -154,7 +154,7 @@ static bool read_relay(struct str rest, struct str *host, struct str *port)
 	int64_t unused;
 
 	*host = str_sub(rest, 0, end < 0 ? rest.n : (size_t)end + is_ipv6);
-	*port = host->n < rest.n ? str_sub(rest, host->n + 1, rest.n) : str_c(NULL);
+	*port = host->n < rest.n ? str_sub(rest, host->n + 1, rest.n) : str_c(nullptr);
 	return host->n && !str_has_any(*host, "@/?#% \t\r\n") &&
 	       (!port->p || (rest.p[host->n] == ':' && str_to_int(*port, 1, 65535, &unused)));
 }
@@ -170,7 +170,7 @@ static const char *read_helo_name(struct arena *a, struct str name)
 	const char *address = arena_str(a, str_sub(name, start, name.n - start - 1)).p;
 	struct in6_addr unused;
 
-	return inet_pton(is_ipv6 ? AF_INET6 : AF_INET, address, &unused) == 1 ? name.p : NULL;
+	return inet_pton(is_ipv6 ? AF_INET6 : AF_INET, address, &unused) == 1 ? name.p : nullptr;
 }
 
 void settings_complete_smtp(struct field_reader *r, const struct node *root,

@@ -23,7 +23,7 @@ const char *settings_location(struct arena *a, const struct node *map, const cha
 	struct buf location = BUF(LOCATION_BYTES_MAX);
 
 	if (!node || !node->source)
-		return NULL;
+		return nullptr;
 	node_put_location(node, &location);
 	return arena_take(a, &location).p;
 }
@@ -59,18 +59,18 @@ static bool read_url(struct field_reader *r, const struct field_row *row, const 
 	if (!as_string.read(r, row, node, url))
 		return false;
 	if (strchr(*url, '@'))
-		return field_reject(r, node, NULL,
+		return field_reject(r, node, nullptr,
 				    "a URL with a user in it is refused; "
 				    "let `key` say where the credential comes from");
 	if (strpbrk(*url, "?#"))
-		return field_reject(r, node, NULL,
+		return field_reject(r, node, nullptr,
 				    "the API's path follows this URL; "
 				    "leave out ? and #, or put them in `path`");
 	while (str_ends(text, STR_OF("/")))
 		text.n--;
 	*url = arena_str(r->a, text).p;
 	if (endpoint_check(&(struct endpoint){.url = *url}, &err) != ST_OK)
-		return field_reject(r, node, NULL, "%s", err.text);
+		return field_reject(r, node, nullptr, "%s", err.text);
 	return true;
 }
 
@@ -82,9 +82,9 @@ static bool read_address(struct field_reader *r, const struct field_row *row,
 	return as_string.read(r, row, node, member) && http_server_is_address(node->text.p);
 }
 
-const struct field_type as_path = {"path", NODE_WORD, read_path, NULL, NULL};
-const struct field_type as_url = {"URL", NODE_WORD, read_url, NULL, NULL};
-const struct field_type as_address = {"address", NODE_WORD, read_address, NULL,
+const struct field_type as_path = {"path", NODE_WORD, read_path, nullptr, nullptr};
+const struct field_type as_url = {"URL", NODE_WORD, read_url, nullptr, nullptr};
+const struct field_type as_address = {"address", NODE_WORD, read_address, nullptr,
 				      .syntax = "IP:PORT, such as 127.0.0.1:9464 or [::1]:9464"};
 
 static bool read_time_zone(struct field_reader *r, const struct field_row *row,
@@ -92,12 +92,12 @@ static bool read_time_zone(struct field_reader *r, const struct field_row *row,
 {
 	if (!zone_find(node->text))
 		return field_reject(
-			r, node, NULL,
+			r, node, nullptr,
 			"unknown time zone; use an IANA name, such as Asia/Tokyo or UTC");
 	return as_string.read(r, row, node, member);
 }
 
-const struct field_type as_time_zone = {"time zone", NODE_WORD, read_time_zone, NULL,
+const struct field_type as_time_zone = {"time zone", NODE_WORD, read_time_zone, nullptr,
 					.syntax = "an IANA name, such as Asia/Tokyo"};
 
 /* ---- values that may contain secrets ---- */
@@ -109,7 +109,7 @@ static bool read_conninfo(struct field_reader *r, const struct field_row *row,
 	struct err err;
 
 	if (pg_conninfo_check(node->text.p, may_hold_secret, &err) != ST_OK)
-		return field_reject(r, node, NULL, "%s", err.text);
+		return field_reject(r, node, nullptr, "%s", err.text);
 	return as_string.read(r, row, node, member);
 }
 
@@ -136,7 +136,7 @@ static bool read_key_source(struct field_reader *r, const struct field_row *row,
 		source->kind = KEY_FILE;
 		word[0] = path_from(r->a, node->source, rest.p);
 	} else {
-		return field_reject(r, node, NULL,
+		return field_reject(r, node, nullptr,
 				    "say where the credential comes from, not what it is; use %s",
 				    as_key_source.syntax);
 	}
@@ -156,7 +156,7 @@ static bool read_kafka_option(struct field_reader *r, const struct field_row *ro
 		(struct kafka_option){arena_str(r->a, node->key).p, arena_str(r->a, node->text).p};
 	if (kafka_option_is_secret(option->key) && !node->source->is_private)
 		return field_reject(
-			r, node, NULL,
+			r, node, nullptr,
 			"a secret does not belong here; put it into the environment, as %s",
 			settings_variable(r->a, key).p);
 	if (kafka_option_check(option, &err) == ST_OK)
@@ -167,15 +167,15 @@ static bool read_kafka_option(struct field_reader *r, const struct field_row *ro
 	for (int i = 0; i < n_name; i++)
 		suggest_offer(&meant, str_c(name[i]));
 	if (meant.best.p && !str_eq(meant.best, meant.wanted))
-		return field_reject(r, node, NULL, "%s; did you mean %s", why, meant.best.p);
-	return field_reject(r, node, NULL, "%s", why);
+		return field_reject(r, node, nullptr, "%s; did you mean %s", why, meant.best.p);
+	return field_reject(r, node, nullptr, "%s", why);
 }
 
-const struct field_type as_conninfo = {"string", NODE_WORD, read_conninfo, NULL, NULL};
+const struct field_type as_conninfo = {"string", NODE_WORD, read_conninfo, nullptr, nullptr};
 const struct field_type as_key_source = {
-	"secret source", NODE_WORD | NODE_LIST, read_key_source, NULL,
+	"secret source", NODE_WORD | NODE_LIST, read_key_source, nullptr,
 	.syntax = "env:VARIABLE, file:PATH or [PROGRAM, ARGUMENT, ...]"};
-const struct field_type as_kafka_option = {"string", NODE_WORD, read_kafka_option, NULL, NULL};
+const struct field_type as_kafka_option = {"string", NODE_WORD, read_kafka_option, nullptr, nullptr};
 
 /* ---- providers and models ---- */
 
@@ -185,7 +185,7 @@ bool settings_read_name(struct field_reader *r, const struct node *node, struct 
 	*name = arena_str(r->a, node->key);
 	if (name->n == 0 || name->n > NAME_BYTES_MAX || !str_only(*name, LOWER_CASE_AND_DIGITS "-"))
 		return field_reject(
-			r, node, NULL,
+			r, node, nullptr,
 			"this name is not valid; expected 1 to %d characters of a-z 0-9 -",
 			NAME_BYTES_MAX);
 	return true;
@@ -205,7 +205,7 @@ static bool read_cap(struct field_reader *r, const struct field_row *row, const 
 	return str_is(node->text, "off") || as_decimal.read(r, row, node, member);
 }
 
-const struct field_type as_cap = {"decimal or \"off\"", NODE_WORD, read_cap, NULL, NULL};
+const struct field_type as_cap = {"decimal or \"off\"", NODE_WORD, read_cap, nullptr, nullptr};
 
 static bool read_provider(struct field_reader *r, const struct field_row *row,
 			  const struct node *node, void *member)
@@ -237,5 +237,5 @@ static bool read_named_model(struct field_reader *r, const struct field_row *row
 	return llm_api_check(model, &err) == ST_OK || reject_key(r, node, &err);
 }
 
-const struct field_type as_provider = {"map", NODE_MAP, read_provider, NULL, NULL};
-const struct field_type as_named_model = {"map", NODE_MAP, read_named_model, NULL, NULL};
+const struct field_type as_provider = {"map", NODE_MAP, read_provider, nullptr, nullptr};
+const struct field_type as_named_model = {"map", NODE_MAP, read_named_model, nullptr, nullptr};

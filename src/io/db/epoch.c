@@ -19,7 +19,7 @@ enum status epoch_read(struct pg *pg, struct arena *a, struct epoch *out, struct
 		" order by e.epoch_no desc, l.epoch_no desc limit 1";
 	enum { NUMBER, IS_NEW_SERVER, NEEDS_PAUSE, LOSS, LOSS_JOB_NO, AWAITS_WORKERS };
 	struct pg_rows *rows;
-	const enum status status = pg_query(pg, sql, NULL, 0, &rows, err);
+	const enum status status = pg_query(pg, sql, nullptr, 0, &rows, err);
 
 	if (status != ST_OK)
 		return status;
@@ -37,7 +37,7 @@ enum status epoch_check(struct pg *pg, bool is_behind_kafka, struct err *err)
 {
 	const char *param = is_behind_kafka ? "true" : "false";
 
-	return pg_query(pg, "select draftmill.check_epoch(null, null, 0, $1)", &param, 1, NULL,
+	return pg_query(pg, "select draftmill.check_epoch(null, null, 0, $1)", &param, 1, nullptr,
 			err);
 }
 
@@ -49,7 +49,7 @@ enum status epoch_report_commits(struct pg *pg, const struct commit_counts *t, s
 	snprintf(n_commits, sizeof n_commits, "%lld", (long long)t->n_commits);
 	snprintf(n_heartbeats, sizeof n_heartbeats, "%lld", (long long)t->n_heartbeats);
 	return pg_query(pg, "select draftmill.check_epoch($1, $2, $3)",
-			(const char *const[]){id, n_commits, n_heartbeats}, 3, NULL, err);
+			(const char *const[]){id, n_commits, n_heartbeats}, 3, nullptr, err);
 }
 
 enum status epoch_pause(struct pg *pg, const struct epoch *epoch, const char *unread,
@@ -80,7 +80,7 @@ enum status epoch_warn(struct pg *pg, struct diagnostics *notes, struct err *err
 
 	if (status == ST_OK)
 		status =
-			pg_query(pg, "select draftmill.durability_warnings()", NULL, 0, &rows, err);
+			pg_query(pg, "select draftmill.durability_warnings()", nullptr, 0, &rows, err);
 	if (status != ST_OK)
 		return status;
 	for (int i = 0; i < pg_n(rows); i++)

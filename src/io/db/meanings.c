@@ -17,9 +17,9 @@ static enum status store(struct pg *pg, const struct pg_rows *jobs, struct err *
 	struct json_out o = {.buf = &list};
 	uint8_t sha[SHA_BYTES];
 
-	json_open(&o, NULL, '[');
+	json_open(&o, nullptr, '[');
 	for (int i = 0; i < pg_n(jobs); i++) {
-		json_open(&o, NULL, '{');
+		json_open(&o, nullptr, '{');
 		json_put_int(&o, "job_no", pg_int(jobs, i, JOB_NO));
 		if (pg_text(jobs, i, PAYLOAD).p) {
 			meaning_sha(pg_text(jobs, i, PAYLOAD), pg_text(jobs, i, FORMATTED_VALUES),
@@ -33,7 +33,7 @@ static enum status store(struct pg *pg, const struct pg_rows *jobs, struct err *
 		pg,
 		"select draftmill.store_meanings(array_agg(job_no), array_agg(decode(sha, 'hex')))"
 		" from json_to_recordset($1) as (job_no bigint, sha text)",
-		QUERY_PARAMS(arena_take(a, &list).p), NULL, err);
+		QUERY_PARAMS(arena_take(a, &list).p), nullptr, err);
 
 	arena_free(a);
 	return status;
@@ -42,7 +42,7 @@ static enum status store(struct pg *pg, const struct pg_rows *jobs, struct err *
 static enum status hash_all(struct pg *pg, struct progress *progress, int64_t n_all,
 			    struct err *err)
 {
-	struct pg_rows *jobs = NULL;
+	struct pg_rows *jobs = nullptr;
 	enum status status;
 	int64_t n_done = 0;
 
@@ -68,7 +68,7 @@ enum status meanings_complete(struct pg *pg, struct progress *progress, struct e
 {
 	struct pg_rows *count;
 	const enum status status =
-		pg_query(pg, "select draftmill.count_jobs_without_meaning()", NULL, 0, &count, err);
+		pg_query(pg, "select draftmill.count_jobs_without_meaning()", nullptr, 0, &count, err);
 	const int64_t n_all = status == ST_OK ? pg_int(count, 0, 0) : 0;
 
 	pg_rows_free(count);

@@ -328,7 +328,7 @@ static enum status run_step(struct pg *pg, const struct plan *plan, const struct
 
 	if (query) {
 		struct pg_rows *rows;
-		enum status status = pg_query(pg, query, NULL, 0, &rows, err);
+		enum status status = pg_query(pg, query, nullptr, 0, &rows, err);
 		const bool has_row = pg_n(rows) > 0;
 
 		if (has_row && step->error_query)
@@ -417,7 +417,7 @@ enum status migrate_run(struct pg *pg, const struct db_schema *schema, int64_t t
 			explain_dependency(err);
 		if (pg_failed_with(pg, PG_OBJECT_IN_USE))
 			status = ST_AGAIN;
-		if (pg_script(pg, "rollback", NULL) != ST_OK || !is_blocked)
+		if (pg_script(pg, "rollback", nullptr) != ST_OK || !is_blocked)
 			break;
 		if (!deadline_ms)
 			deadline_ms = clock_mono_ms() + timeout_ms;
@@ -426,7 +426,7 @@ enum status migrate_run(struct pg *pg, const struct db_schema *schema, int64_t t
 			break;
 		}
 		err->text[0] = '\0';
-		poll(NULL, 0, RETRY_MIN_MS + (int)arc4random_uniform(RETRY_JITTER_MS));
+		poll(nullptr, 0, RETRY_MIN_MS + (int)arc4random_uniform(RETRY_JITTER_MS));
 	}
 	if (status != ST_OK) {
 		buf_clear(applied);
@@ -441,7 +441,7 @@ enum status migrate_check(struct pg *pg, const struct db_schema *schema, struct 
 {
 	const struct plan plan = plan_check(schema);
 	const struct plan_step *last;
-	const enum status status = run_plan(pg, &plan, NULL, &last, err);
+	const enum status status = run_plan(pg, &plan, nullptr, &last, err);
 
 	arena_free(plan.a);
 	return status;

@@ -6,7 +6,7 @@
 #include "base/core/memory.h"
 
 #define NAME(name) #name,
-const char *const park_reason_names[] = {PARK_REASONS(NAME) NULL};
+const char *const park_reason_names[] = {PARK_REASONS(NAME) nullptr};
 
 struct park_row park_row_of(const struct parking *parking)
 {

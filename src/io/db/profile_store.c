@@ -7,7 +7,7 @@
 static enum status call(struct pg *pg, const char *sql, const char *const *param, int n_param,
 			struct err *err)
 {
-	if (pg_query(pg, sql, param, n_param, NULL, err) == ST_OK)
+	if (pg_query(pg, sql, param, n_param, nullptr, err) == ST_OK)
 		return ST_OK;
 	return pg_was_refused(pg) ? ST_INVALID : ST_DOWN;
 }

@@ -59,7 +59,7 @@ enum status query_job(struct pg *pg, const char *job_no, struct arena *a, struct
 	struct pg_rows *rows;
 	const enum status status = query_jobs(pg, sql, &job_no, 1, &rows, err);
 
-	*profile_json = str_c(NULL);
+	*profile_json = str_c(nullptr);
 	if (pg_n(rows)) {
 		*out = query_job_row(a, rows, 0);
 		*profile_json = arena_str(a, pg_text(rows, 0, job_table.n_column));
@@ -98,7 +98,7 @@ bool query_load_job(struct arena *a, const struct json *stored, const struct pro
 
 struct str member_str(const struct json *object, const char *key)
 {
-	struct str s = {NULL, 0};
+	struct str s = {nullptr, 0};
 
 	(void)json_get_str(object, key, &s);
 	return s;

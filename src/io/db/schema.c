@@ -166,8 +166,8 @@ ROUTINES(DECLARE_FILE)
 extern const char sql_files_before_changes[], sql_files_after_routines[], sql_files_sender_role[];
 
 #define LIST_FILE(directory, name) {#directory "/" #name ".sql", sql_files_##name},
-static const struct sql_file migrations[] = {MIGRATIONS(LIST_FILE) {.name = NULL}};
-static const struct sql_file routines[] = {ROUTINES(LIST_FILE) {.name = NULL}};
+static const struct sql_file migrations[] = {MIGRATIONS(LIST_FILE) {.name = nullptr}};
+static const struct sql_file routines[] = {ROUTINES(LIST_FILE) {.name = nullptr}};
 /* clang-format on */
 
 const struct db_schema program_schema = {

@@ -47,7 +47,7 @@ static enum status fetch(struct cursor *c, struct err *err)
 
 	cursor_release(c);
 	buf_printf(&sql, "fetch %d of_%s", FETCH_ROWS, c->name);
-	const enum status status = pg_query(c->pg, sql.p, NULL, 0, &c->rows, err);
+	const enum status status = pg_query(c->pg, sql.p, nullptr, 0, &c->rows, err);
 	buf_release(&sql);
 	return status;
 }
@@ -59,7 +59,7 @@ enum status cursor_open(struct cursor *c, struct pg *pg, const char *name, const
 
 	*c = (struct cursor){.pg = pg, .name = name};
 	buf_printf(&declare, "declare of_%s no scroll cursor for %s", name, sql);
-	const enum status status = pg_query(pg, declare.p, param, n_param, NULL, err);
+	const enum status status = pg_query(pg, declare.p, param, n_param, nullptr, err);
 	buf_release(&declare);
 	return status == ST_OK ? fetch(c, err) : status;
 }
@@ -82,7 +82,7 @@ enum status cursor_close_all(struct pg *pg, struct err *err)
 void cursor_release(struct cursor *c)
 {
 	pg_rows_free(c->rows);
-	c->rows = NULL;
+	c->rows = nullptr;
 	c->at = 0;
 }
 

@@ -21,7 +21,7 @@ enum status startup_check_simulation(struct pg *pg, bool is_simulated, struct er
 {
 	struct pg_rows *rows;
 	const enum status status =
-		pg_query(pg, "select count(*) from draftmill.simulation", NULL, 0, &rows, err);
+		pg_query(pg, "select count(*) from draftmill.simulation", nullptr, 0, &rows, err);
 
 	if (status != ST_OK)
 		return status;

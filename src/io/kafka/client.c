@@ -191,7 +191,7 @@ void wakeup_destroy_queue(rd_kafka_queue_t *queue)
 {
 	if (!queue)
 		return;
-	rd_kafka_queue_io_event_enable(queue, -1, NULL, 0);
+	rd_kafka_queue_io_event_enable(queue, -1, nullptr, 0);
 	rd_kafka_queue_destroy(queue);
 }
 

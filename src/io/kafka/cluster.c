@@ -103,7 +103,7 @@ static bool should_retry(rd_kafka_resp_err_t code, int64_t until_mono_ms)
 	case RD_KAFKA_RESP_ERR_COORDINATOR_NOT_AVAILABLE:
 	case RD_KAFKA_RESP_ERR_NOT_COORDINATOR:
 	case RD_KAFKA_RESP_ERR_OFFSET_NOT_AVAILABLE:
-		return clock_mono_ms() < until_mono_ms && poll(NULL, 0, RETRY_MS) == 0;
+		return clock_mono_ms() < until_mono_ms && poll(nullptr, 0, RETRY_MS) == 0;
 	default:
 		return false;
 	}
@@ -169,7 +169,7 @@ enum status cluster_id(struct cluster *c, const char **id, struct err *err)
 static enum status fetch_metadata(struct cluster *c, const char *name,
 				  const struct rd_kafka_metadata **found, struct err *err)
 {
-	rd_kafka_topic_t *topic = rd_kafka_topic_new(c->rk, name, NULL);
+	rd_kafka_topic_t *topic = rd_kafka_topic_new(c->rk, name, nullptr);
 	rd_kafka_resp_err_t code = topic ? rd_kafka_metadata(c->rk, 0, topic, found, c->timeout_ms)
 					 : rd_kafka_last_error();
 
@@ -251,7 +251,7 @@ static rd_kafka_AdminOptions_t *admin_options(struct cluster *c, rd_kafka_admin_
  * it can come from the address in kafka.brokers. */
 static bool brokers_answer(struct cluster *c, const char *group)
 {
-	const struct rd_kafka_group_list *list = NULL;
+	const struct rd_kafka_group_list *list = nullptr;
 	const rd_kafka_resp_err_t code = rd_kafka_list_groups(c->rk, group, &list, c->timeout_ms);
 
 	if (list)
@@ -276,7 +276,7 @@ static enum status fetch_group_offsets(struct cluster *c, const char *group,
 	const int64_t until_mono_ms = clock_mono_ms() + c->timeout_ms;
 	rd_kafka_resp_err_t code;
 
-	*answer = NULL;
+	*answer = nullptr;
 	do {
 		rd_kafka_event_destroy(*answer);
 		kafka_request_offsets(c->rk, group, UNKNOWN_BROKER, partitions, c->answers);
@@ -417,7 +417,7 @@ enum status cluster_set_retention(struct cluster *c, const char *name, int64_t r
 		rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, name);
 	rd_kafka_AdminOptions_t *options = admin_options(c, RD_KAFKA_ADMIN_OP_ALTERCONFIGS);
 	char retention[24], segment[24], size[24];
-	rd_kafka_event_t *answer = NULL;
+	rd_kafka_event_t *answer = nullptr;
 	size_t n;
 
 	snprintf(retention, sizeof(retention), "%lld", (long long)retention_ms);
@@ -491,7 +491,7 @@ enum status cluster_committed(struct cluster *c, const char *group, struct parti
 
 	for (int i = 0; i < n; i++)
 		rd_kafka_topic_partition_list_add(list, end[i].topic.p, end[i].partition);
-	enum status status = fetch_group_offsets(c, group, n ? list : NULL, &answer, err);
+	enum status status = fetch_group_offsets(c, group, n ? list : nullptr, &answer, err);
 	if (status == ST_OK)
 		set_committed(kafka_committed_offsets(answer), end, n);
 	rd_kafka_event_destroy(answer);
@@ -539,12 +539,12 @@ static const struct partition_end *partition_of(const rd_kafka_topic_partition_l
 {
 	/* A message without a topic concerns the group, so the reader ignores it. */
 	if (!m || !m->rkt)
-		return NULL;
+		return nullptr;
 
 	const rd_kafka_topic_partition_t *p = rd_kafka_topic_partition_list_find(
 		unread, rd_kafka_topic_name(m->rkt), m->partition);
 
-	return p ? p->opaque : NULL;
+	return p ? p->opaque : nullptr;
 }
 
 enum status cluster_read(struct cluster *c, const struct partition_end *end, int n,
@@ -577,7 +577,7 @@ enum status cluster_read(struct cluster *c, const struct partition_end *end, int
 		if (m)
 			rd_kafka_message_destroy(m);
 	}
-	rd_kafka_assign(c->rk, NULL);
+	rd_kafka_assign(c->rk, nullptr);
 	rd_kafka_topic_partition_list_destroy(unread);
 	return status_of(c, code, err);
 }

@@ -134,7 +134,7 @@ static void release_last(struct place *place)
 {
 	if (place->last)
 		rd_kafka_message_destroy(place->last);
-	place->last = NULL;
+	place->last = nullptr;
 }
 
 static void forget_partitions(struct consumer *c)
@@ -153,7 +153,7 @@ static void stop_reading(struct consumer *c)
 		c->events.revoked(c->owner, str_c(c->reading->elems[i].topic),
 				  c->reading->elems[i].partition);
 	forget_partitions(c);
-	kafka_warn_code(&c->log_throttle, c->reader, rd_kafka_assign(c->reader, NULL));
+	kafka_warn_code(&c->log_throttle, c->reader, rd_kafka_assign(c->reader, nullptr));
 }
 
 /*
@@ -163,7 +163,7 @@ static void stop_reading(struct consumer *c)
  */
 static void wait_until_stopped(struct consumer *c)
 {
-	rd_kafka_topic_partition_list_t *none = NULL;
+	rd_kafka_topic_partition_list_t *none = nullptr;
 
 	kafka_warn_code(&c->log_throttle, c->reader, rd_kafka_assignment(c->reader, &none));
 	if (none)
@@ -261,7 +261,7 @@ static struct record record_of(const rd_kafka_message_t *m)
 		.offset = m->offset,
 		.key = {m->key, m->key_len},
 		.value = {m->payload, m->len},
-		.timestamp_ms = rd_kafka_message_timestamp(m, NULL),
+		.timestamp_ms = rd_kafka_message_timestamp(m, nullptr),
 	};
 }
 
@@ -399,7 +399,7 @@ static const rd_kafka_topic_partition_t *find_reading(const struct consumer *c, 
 
 	return kafka_topic(topic, name)
 		       ? rd_kafka_topic_partition_list_find(c->reading, name, partition)
-		       : NULL;
+		       : nullptr;
 }
 
 void consumer_store(struct consumer *c, struct str topic, int32_t partition, int64_t next_offset)

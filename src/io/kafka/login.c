@@ -51,7 +51,7 @@ void kafka_token_command(const char *const *argv)
 
 bool login_has_command(void)
 {
-	return command != NULL;
+	return command != nullptr;
 }
 
 /* ---- the command's output ---- */
@@ -83,7 +83,7 @@ static bool read_extensions(const struct json *object, struct login *out)
 
 static enum status read_login(const struct token *token, struct login *out, struct err *err)
 {
-	const char *why = NULL;
+	const char *why = nullptr;
 
 	if (!is_one_word(token->text))
 		why = "printed no token, or more than a token; send other text to standard error";
@@ -142,7 +142,7 @@ static void on_output(void *owner, enum status status, struct str output, const 
 {
 	struct run *run = owner;
 
-	run->child = NULL;
+	run->child = nullptr;
 	if (status == ST_OK) {
 		take_output(output);
 	} else {
@@ -238,17 +238,17 @@ rd_kafka_t *login_client_new(rd_kafka_type_t type, rd_kafka_conf_t *conf, struct
 	rd_kafka_t *rk = rd_kafka_new(type, conf, why, sizeof(why));
 	if (!rk) {
 		rd_kafka_conf_destroy(conf);
-		return ERR_SET(err, NULL, "kafka.options: %s%s", why,
+		return ERR_SET(err, nullptr, "kafka.options: %s%s", why,
 			       strstr(why, "location failed")
 				       ? "; the file must exist and be in PEM format"
 				       : "");
 	}
-	rd_kafka_error_t *error = command ? rd_kafka_sasl_background_callbacks_enable(rk) : NULL;
+	rd_kafka_error_t *error = command ? rd_kafka_sasl_background_callbacks_enable(rk) : nullptr;
 	if (!error)
 		return rk;
 	rd_kafka_error_destroy(error);
 	login_client_free(rk);
-	return ERR_SET(err, NULL,
+	return ERR_SET(err, nullptr,
 		       "kafka.options: kafka.token_command needs sasl.mechanism OAUTHBEARER, and "
 		       "security.protocol sasl_ssl or sasl_plaintext; leave both out");
 }

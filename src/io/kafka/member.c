@@ -179,7 +179,7 @@ static const rd_kafka_topic_partition_list_t *committed_of(struct member *m,
 	if (code) {
 		kafka_warn(m->config.log_throttle, m->rk, code,
 			   rd_kafka_event_error_string(answer));
-		return NULL;
+		return nullptr;
 	}
 	return kafka_committed_offsets(answer);
 }
@@ -196,7 +196,7 @@ static bool has_same_partitions(const rd_kafka_topic_partition_list_t *a,
 
 bool member_saw_deletion(const struct member *m, const rd_kafka_topic_partition_t *p)
 {
-	return rd_kafka_topic_partition_list_find(m->deleted, p->topic, p->partition) != NULL;
+	return rd_kafka_topic_partition_list_find(m->deleted, p->topic, p->partition) != nullptr;
 }
 
 /* Updates m->known and m->deleted, and returns whether a committed offset has just gone. */
@@ -266,7 +266,7 @@ static void confirm_rebalance(struct member *m, bool grants)
 	rd_kafka_topic_partition_list_t *none = rd_kafka_topic_partition_list_new(0);
 
 	if (!is_cooperative(m->rk))
-		warn_code(m, rd_kafka_assign(m->rk, grants ? none : NULL));
+		warn_code(m, rd_kafka_assign(m->rk, grants ? none : nullptr));
 	else if (grants)
 		warn_error(m, rd_kafka_incremental_assign(m->rk, none));
 	else
@@ -354,7 +354,7 @@ static void serve_close(struct member *m)
 		rd_kafka_message_destroy(message);
 	if (!left || !is_closed(m))
 		return;
-	m->left = NULL;
+	m->left = nullptr;
 	left(m->left_owner); /* it may free the member */
 }
 
@@ -373,7 +373,7 @@ void member_leave(struct member *m, reactor_fn *done, void *owner)
 
 bool member_is_leaving(const struct member *m)
 {
-	return m->closing != NULL;
+	return m->closing != nullptr;
 }
 
 /* ---- the member ---- */
@@ -407,7 +407,7 @@ struct member *member_new(struct reactor *r, const struct member_config *config,
 	m->rk = login_client_new(RD_KAFKA_CONSUMER, conf, err);
 	if (!m->rk) {
 		free(m);
-		return NULL;
+		return nullptr;
 	}
 	m->config.group = mem_must(strdup(config->group));
 	m->granted = rd_kafka_topic_partition_list_new(0);

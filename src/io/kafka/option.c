@@ -56,7 +56,7 @@ const struct kafka_bug *kafka_bug_of(const struct kafka_option *option, int vers
 		    strcasestr(option->value, bugs[i].part))
 			return &bugs[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 static enum status name_option(struct err *err, const struct kafka_option *option)

@@ -75,13 +75,13 @@ static enum status open_client(struct producer *p, struct err *err)
 static void *destroy(void *rk)
 {
 	login_client_free(rk);
-	return NULL;
+	return nullptr;
 }
 
 static void join_destroyer(struct producer *p)
 {
 	if (p->has_destroyer)
-		pthread_join(p->destroyer, NULL);
+		pthread_join(p->destroyer, nullptr);
 	p->has_destroyer = false;
 }
 
@@ -93,7 +93,7 @@ static void close_client(struct producer *p)
 		return;
 	wakeup_destroy_queue(p->queue);
 	join_destroyer(p);
-	if (pthread_create(&p->destroyer, NULL, destroy, p->rk))
+	if (pthread_create(&p->destroyer, nullptr, destroy, p->rk))
 		BUG("cannot create a thread: %m");
 	p->has_destroyer = true;
 }
@@ -182,7 +182,7 @@ enum status producer_send(struct producer *p, struct str topic, struct str key, 
 		return err_set(err, ST_INVALID, "kafka: a topic name of %zu bytes is too long",
 			       topic.n);
 	/* This looks up a new topic at once. Given only a name, librdkafka waits for a timer. */
-	rd_kafka_topic_t *handle = rd_kafka_topic_new(p->rk, name, NULL);
+	rd_kafka_topic_t *handle = rd_kafka_topic_new(p->rk, name, nullptr);
 
 	if (!handle)
 		return err_set(err, ST_AGAIN, "kafka: %s: %s", name,
@@ -225,7 +225,7 @@ void producer_free(struct producer *p)
 {
 	if (!p)
 		return;
-	p->done = NULL;
+	p->done = nullptr;
 	close_client(p);
 	join_destroyer(p);
 	wakeup_close(&p->wakeup);

@@ -44,7 +44,7 @@ enum status segments_roll(const struct topics *topics, const struct partition_en
 
 	if (!rk)
 		return ST_INVALID;
-	poll(NULL, 0, SEGMENT_ROLL_MS);
+	poll(nullptr, 0, SEGMENT_ROLL_MS);
 	bool is_done = succeeded(rd_kafka_init_transactions(rk, timeout_ms), err) &&
 		       succeeded(rd_kafka_begin_transaction(rk), err);
 

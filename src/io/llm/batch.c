@@ -105,7 +105,7 @@ static bool is_out_of_credit(struct arena *a, const struct http_response *http)
 		return false;
 	struct json *root = json_or_null(http->body);
 
-	response_read_error(a, root, http, str_c(NULL), &response);
+	response_read_error(a, root, http, str_c(nullptr), &response);
 	json_free(root);
 	return response.class == RESPONSE_credentials;
 }
@@ -132,7 +132,7 @@ static void on_transfer(void *owner, enum sent sent, const struct http_response 
 	struct batch_session *s = owner;
 	struct batch_reply *reply = &s->op.reply;
 
-	s->op.transfer = NULL;
+	s->op.transfer = nullptr;
 	s->op.sent = sent;
 	if (sent == SENT_WHOLE && http->status >= HTTP_FIRST_REDIRECT)
 		describe_error(s, http);
@@ -472,7 +472,7 @@ void batch_delete(struct batch_session *s, const struct batch_info *info)
 enum status batch_session_new(const struct batch_session_config *config, struct batch_session **out,
 			      struct err *err)
 {
-	const char *query = config->provider->path ? strchr(config->provider->path, '?') : NULL;
+	const char *query = config->provider->path ? strchr(config->provider->path, '?') : nullptr;
 	const struct model model = {.api = config->api};
 	struct provider base = *config->provider;
 	struct arena *a = arena_new();
@@ -491,7 +491,7 @@ enum status batch_session_new(const struct batch_session_config *config, struct 
 				    .arena = a,
 				    .endpoint = endpoint,
 				    .base_url = endpoint.url,
-				    .query = query ? query + 1 : NULL,
+				    .query = query ? query + 1 : nullptr,
 				    .timer =
 					    timer_new(client_reactor(config->client), on_timer, s)};
 	*out = s;

@@ -174,7 +174,7 @@ static struct handle handle_take(struct client *client, const struct endpoint *e
 /* A handle is not kept after a failure, nor with a proxy login, which may be renewed. */
 static void handle_return(struct client *client, struct handle *h, bool has_succeeded)
 {
-	EASY_SET(h->easy, CURLOPT_ERRORBUFFER, (char *)NULL);
+	EASY_SET(h->easy, CURLOPT_ERRORBUFFER, (char *)nullptr);
 	if (has_succeeded && !h->endpoint->proxy_login.p && client->n_spare < SPARE_HANDLES_MAX)
 		client->spare[client->n_spare++] = *h;
 	else
@@ -260,7 +260,7 @@ struct transfer *client_send(struct client *client, const struct endpoint *e,
 			     const struct bulk_request *request, client_done *done, void *owner)
 {
 	struct transfer *t = transfer_new(client, handle_new(client, e, request->content_type),
-					  NULL, BULK_RESPONSE_BYTES_MAX, done, owner);
+					  nullptr, BULK_RESPONSE_BYTES_MAX, done, owner);
 
 	t->bulk = bulk_new(request, t->handle.easy);
 	return attach(t);
@@ -271,7 +271,7 @@ struct transfer *client_send(struct client *client, const struct endpoint *e,
 static void detach(struct transfer *t)
 {
 	http_pool_remove(t->shard, t->handle.easy);
-	t->shard = NULL;
+	t->shard = nullptr;
 	LIST_REMOVE(t, link);
 	buf_release(&t->request);
 }
@@ -303,9 +303,9 @@ static void keep_headers(struct transfer *t, int status)
 {
 	static const char *const always[] = {
 		"content-type", "date",	      "retry-after", "retry-after-ms",
-		"x-request-id", "request-id", "location",    NULL};
+		"x-request-id", "request-id", "location",    nullptr};
 	struct buf limits = BUF(KEPT_HEADER_BYTES);
-	struct curl_header *h = NULL;
+	struct curl_header *h = nullptr;
 
 	while ((h = curl_easy_nextheader(t->handle.easy, CURLH_HEADER, -1, h))) {
 		char lower[HEADER_NAME_BYTES];
@@ -362,7 +362,7 @@ static const char *reason_of(const struct transfer *t, CURLcode result)
 static void on_finished(CURL *easy, CURLcode result)
 {
 	struct http_response response = {0};
-	struct transfer *t = NULL;
+	struct transfer *t = nullptr;
 
 	curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&t);
 	const enum sent sent = progress_of(t);
@@ -386,7 +386,7 @@ static void check_size(struct arena *a, const struct call *call, const struct ht
 		return;
 	response->is_oversized = str_starts(str_trim(http->body), "{");
 	response->class = response->is_oversized ? RESPONSE_unfinished : RESPONSE_unreadable;
-	response->text = str_c(NULL);
+	response->text = str_c(nullptr);
 	response->detail = arena_printf(a, OVER_LIMIT, "response", limit, "bytes");
 }
 

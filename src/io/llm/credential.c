@@ -191,7 +191,7 @@ static void on_output(void *owner, enum status status, struct str output, const 
 	struct err err;
 	int64_t expires_ms = 0;
 
-	credential->child = NULL;
+	credential->child = nullptr;
 	if (status == ST_OK && read_token(credential, output, &expires_ms, &err) == ST_OK) {
 		log_info("credential_renewed", L_STRN("provider", credential->name));
 		credential->is_awaited = false;
@@ -282,7 +282,7 @@ enum status credential_open(struct reactor *reactor, const struct provider *p, b
 		status = start_command(credential, waits, err);
 	if (status != ST_OK) {
 		credential_close(credential);
-		credential = NULL;
+		credential = nullptr;
 	}
 	*out = credential;
 	return status;
@@ -327,7 +327,7 @@ static struct str value_of(struct credential *credential, struct secret *s)
 {
 	if (s->from.kind == KEY_FILE && clock_mono_ms() - s->checked_mono_ms >= FILE_CHECK_MS)
 		reread_if_changed(credential, s);
-	return s->value.n ? buf_view(&s->value) : str_c(NULL);
+	return s->value.n ? buf_view(&s->value) : str_c(nullptr);
 }
 
 int credential_apply(struct credential *credential, struct endpoint *e)

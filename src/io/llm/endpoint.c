@@ -34,7 +34,7 @@ bool endpoint_is_loopback(const char *host)
  * libcurl would parse "http:///v1" as "http://v1". */
 static bool url_read(const char *url, CURLU *parsed, bool *https, bool *loopback)
 {
-	char *scheme = NULL, *host = NULL;
+	char *scheme = nullptr, *host = nullptr;
 	bool ok = !strstr(url, ":///") &&
 		  curl_url_set(parsed, CURLUPART_URL, url, 0) == CURLUE_OK &&
 		  curl_url_get(parsed, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
@@ -120,8 +120,8 @@ static void set_tls(CURL *easy, const struct endpoint *endpoint)
 	EASY_SET(easy, CURLOPT_PROXY_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
 	/* libcurl caches the parsed CA file only if no CA directory is set. Otherwise each new
 	 * connection parses its own copy, which takes 40 ms and 800 KB. */
-	EASY_SET(easy, CURLOPT_CAPATH, (const char *)NULL);
-	EASY_SET(easy, CURLOPT_PROXY_CAPATH, (const char *)NULL);
+	EASY_SET(easy, CURLOPT_CAPATH, (const char *)nullptr);
+	EASY_SET(easy, CURLOPT_PROXY_CAPATH, (const char *)nullptr);
 	if (endpoint->ca_file) {
 		EASY_SET(easy, CURLOPT_CAINFO, endpoint->ca_file);
 		EASY_SET(easy, CURLOPT_PROXY_CAINFO, endpoint->ca_file);

@@ -39,7 +39,7 @@ static struct token_forecast *find(const struct forecasts *all, const struct cal
 	LIST_FOREACH(f, all, link)
 		if (is_same_kind(&f->kind, kind) && f->expires_mono_ms > clock_mono_ms())
 			return f;
-	return NULL;
+	return nullptr;
 }
 
 static void forget_expired(struct forecasts *all, int64_t now)

@@ -312,11 +312,11 @@ static bool goes_before(const struct limit_wait *first, const struct limit_wait 
 /* Returns NULL if no call is waiting or all slots are in use. */
 static struct limit_wait *next_served(struct limit *limit)
 {
-	struct limit_wait *best = NULL;
+	struct limit_wait *best = nullptr;
 	struct queue *queue;
 
 	if (limit->n_acquired >= max_acquired(limit))
-		return NULL;
+		return nullptr;
 	LIST_FOREACH(queue, &limit->queues, link)
 		if (!best || goes_before(TAILQ_FIRST(&queue->calls), best))
 			best = TAILQ_FIRST(&queue->calls);

@@ -48,7 +48,7 @@ struct probe probe_of(struct arena *a, const struct profile *profile, const stru
 				 cost_reserve_tokens(model, n_bytes, call->max_output_tokens)},
 		.body = body,
 		.fallback_body =
-			has_output_schema ? write_body(a, profile, call, &fallback) : str_c(NULL)};
+			has_output_schema ? write_body(a, profile, call, &fallback) : str_c(nullptr)};
 }
 
 struct str probe_body(const struct probe *probe, enum probe_stage stage)
@@ -73,7 +73,7 @@ enum probe_stage probe_advance(const struct probe *probe, enum probe_stage stage
 
 static void put_message(struct json_out *o, struct str role, struct str content)
 {
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_str(o, "role", role);
 	json_put_str(o, "content", content);
 	json_close(o, '}');
@@ -82,9 +82,9 @@ static void put_message(struct json_out *o, struct str role, struct str content)
 /* Both batch formats have `messages`. Anthropic's has the system message beside them. */
 struct str probe_like(struct arena *a, struct str request)
 {
-	static const char *const prompts[] = {"system", "messages", NULL};
+	static const char *const prompts[] = {"system", "messages", nullptr};
 	static const char *const prompts_and_schema[] = {"system", "messages", "response_format",
-							 "output_config", NULL};
+							 "output_config", nullptr};
 	const bool is_typed = str_has(request, "\"" FORMAT_OUTPUT "\":{");
 	struct buf body = BUF(REQUEST_BYTES_MAX);
 	struct json_out o = {.buf = &body};
@@ -95,7 +95,7 @@ struct str probe_like(struct arena *a, struct str request)
 	prompt_of_probe(&system, &user);
 	if (json_read(request, &root, &err) != JSON_OK)
 		BUG("a stored request is not JSON");
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_members(&o, root, is_typed ? prompts_and_schema : prompts);
 	if (json_get(root, "system"))
 		json_put_raw(&o, "system",

@@ -75,7 +75,7 @@ static const char *path_of(struct arena *a, const struct provider *provider,
 	const struct llm_api *api = model->api;
 	const char *path = provider->path ? provider->path : api->path;
 	const char *at =
-		model->stream && api->stream.method ? strstr(path, api->stream.method) : NULL;
+		model->stream && api->stream.method ? strstr(path, api->stream.method) : nullptr;
 
 	if (!at)
 		return path;
@@ -141,7 +141,7 @@ enum status provider_endpoint(const struct provider *provider, struct arena *a,
 		header[n_header++] = provider->header[i];
 	*out = (struct endpoint){
 		.url = url_of(a, provider, model),
-		.stream_api = model->stream ? model->api : NULL,
+		.stream_api = model->stream ? model->api : nullptr,
 		.header = header,
 		.key_header =
 			provider->auth_header ? provider->auth_header : model->api->auth_header,

@@ -31,10 +31,10 @@ static const char *const code_keys[] = {"id",
 					"serviceTier",
 					"speed",
 					"inference_geo",
-					NULL};
+					nullptr};
 
 /* These hold a tool call's arguments, in which the keys and the numbers are a model's text too. */
-static const char *const argument_keys[] = {"arguments", "args", "input", NULL};
+static const char *const argument_keys[] = {"arguments", "args", "input", nullptr};
 
 static struct str note_of(struct arena *a, struct str body)
 {
@@ -61,7 +61,7 @@ static bool is_kept(const char *key, struct str value)
 static struct str redacted_string(struct arena *a, const char *key, struct str value,
 				  struct str note)
 {
-	const char *words = str_is(str_c(key), "message") ? error_account_words(value) : NULL;
+	const char *words = str_is(str_c(key), "message") ? error_account_words(value) : nullptr;
 
 	if (words)
 		return arena_printf(a, "%s ...; the rest is %s", words, note.p);
@@ -91,7 +91,7 @@ static void put_redacted(struct arena *a, struct json_out *o, const char *key,
 	case JSON_ARRAY:
 		json_open(o, key, '[');
 		for (size_t i = 0; i < json_size(value); i++)
-			put_redacted(a, o, NULL, json_item(value, i), note);
+			put_redacted(a, o, nullptr, json_item(value, i), note);
 		json_close(o, ']');
 		break;
 	case JSON_STRING:
@@ -117,7 +117,7 @@ struct str redact_text(struct arena *a, struct str body)
 
 	if (json_read_exact(body, &root, &err) != JSON_OK)
 		return redact_all(a, body);
-	put_redacted(a, &(struct json_out){.buf = &redacted}, NULL, root, note_of(a, body));
+	put_redacted(a, &(struct json_out){.buf = &redacted}, nullptr, root, note_of(a, body));
 	json_free(root);
 	return arena_take(a, &redacted);
 }
@@ -131,8 +131,8 @@ struct str redact_error_body(struct arena *a, const struct credential *credentia
 			     const struct http_response *http)
 {
 	struct buf text = BUF(INT32_MAX); /* the size of the body bounds it */
-	struct str shown = str_c(NULL);
-	struct json *root = NULL;
+	struct str shown = str_c(nullptr);
+	struct json *root = nullptr;
 
 	if (http->body.n == 0)
 		return shown;

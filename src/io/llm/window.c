@@ -23,7 +23,7 @@ static struct window_period *period_at(struct window *window, int64_t mono_ms)
 
 	if (period->no < no)
 		*period = (struct window_period){.no = no};
-	return period->no == no ? period : NULL;
+	return period->no == no ? period : nullptr;
 }
 
 void window_note_rate(struct window *window, int64_t per_minute, int64_t now)

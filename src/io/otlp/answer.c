@@ -107,8 +107,8 @@ static struct str shown(struct arena *a, const struct endpoint *endpoint, struct
 struct otlp_answer otlp_answer_read(struct arena *a, const struct endpoint *endpoint,
 				    bool is_success, struct str body)
 {
-	struct json *json = NULL;
-	struct otlp_answer answer = json_read_untrusted(body, &json, NULL) == JSON_OK
+	struct json *json = nullptr;
+	struct otlp_answer answer = json_read_untrusted(body, &json, nullptr) == JSON_OK
 					    ? read_json(a, json, is_success)
 					    : read_protobuf(body, is_success);
 

@@ -37,7 +37,7 @@ static struct env_var variable(const char *name)
 {
 	const char *value = getenv(name);
 
-	return (struct env_var){name, value && *value ? value : NULL};
+	return (struct env_var){name, value && *value ? value : nullptr};
 }
 
 /* The variable for traces takes precedence over the one for all signals. */
@@ -86,7 +86,7 @@ static struct str decode(struct arena *a, struct str encoded)
 		if (byte == '%' && hex_read(str_sub(text, i + 1, 2), &byte, 1))
 			i += 2;
 		if (iscntrl(byte))
-			return str_c(NULL);
+			return str_c(nullptr);
 		plain[n++] = (char)byte;
 	}
 	return (struct str){plain, n};
@@ -121,7 +121,7 @@ static bool read_url(struct reader *r, struct env_var v, struct endpoint *endpoi
 	const bool is_complete = strstr(v.name, "_TRACES_");
 
 	endpoint->url = arena_printf(r->a, "%s%s", v.value, is_complete ? "" : path).p;
-	return endpoint_check(endpoint, NULL) == ST_OK ||
+	return endpoint_check(endpoint, nullptr) == ST_OK ||
 	       refuse(r, v, "is invalid, so no traces are exported; write http://HOST:4318");
 }
 
@@ -161,7 +161,7 @@ static bool read_headers(struct reader *r, struct otlp_config *c)
 
 static void put_attribute(struct json_out *o, struct str key, struct str value)
 {
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_str(o, "key", key);
 	json_open(o, "value", '{');
 	json_put_str(o, "stringValue", value);
@@ -181,7 +181,7 @@ static struct str read_resource(struct reader *r)
 
 	if (n < 0)
 		refuse(r, v, "is ignored; write KEY=VALUE,KEY=VALUE");
-	json_open(&o, NULL, '[');
+	json_open(&o, nullptr, '[');
 	for (int i = 0; i < n; i++) {
 		if (str_is(pair[i].key, "service.name"))
 			name = pair[i].value;
@@ -245,7 +245,7 @@ const struct otlp_config *otlp_config_read(struct arena *a, struct diagnostics *
 	struct otlp_config *c = arena_alloc(a, sizeof(*c));
 
 	if (!url.value || is_turned_off())
-		return NULL;
+		return nullptr;
 	c->is_gzip = is(compression, "gzip");
 	if (compression.value && !c->is_gzip && !is(compression, "none"))
 		refuse(&r, compression, "is ignored; set it to gzip or none");
@@ -258,7 +258,7 @@ const struct otlp_config *otlp_config_read(struct arena *a, struct diagnostics *
 	c->endpoint.ca_file = exporter_variable(&r, "CERTIFICATE").value;
 	read_sampler(&r, c);
 	if (!read_protocol(&r) || !read_url(&r, url, &c->endpoint) || !read_headers(&r, c))
-		return NULL;
+		return nullptr;
 	return c;
 }
 
@@ -293,7 +293,7 @@ void otlp_config_note_ignored(struct diagnostics *notes)
 		return;
 	for (char **entry = environ; *entry; entry++)
 		if (is_ignored(*entry))
-			diagnostics_add(notes, NULL,
+			diagnostics_add(notes, nullptr,
 					"%.*s: is ignored; see Traces in monitoring.md",
 					(int)strcspn(*entry, "="), *entry);
 }

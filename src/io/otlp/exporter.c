@@ -101,7 +101,7 @@ void exporter_add(struct exporter *e, struct str span)
 	buf_str(&e->open->spans, span);
 	e->n_spans++;
 	if (++e->open->n_spans == BATCH_SPANS || e->n_spans == e->config->queue_spans) {
-		e->open = NULL;
+		e->open = nullptr;
 		schedule(e);
 	}
 }
@@ -228,10 +228,10 @@ static void send_first(void *owner)
 	if (e->config->is_gzip)
 		gzip_deflate(&body);
 	if (first == e->open)
-		e->open = NULL;
+		e->open = nullptr;
 	first->n_attempts++;
 	e->is_sending = true;
-	client_post(e->client, &e->config->endpoint, &body, NULL, e->config->timeout_ms,
+	client_post(e->client, &e->config->endpoint, &body, nullptr, e->config->timeout_ms,
 		    RESPONSE_BYTES_MIN, on_response, e);
 }
 
@@ -282,7 +282,7 @@ void exporter_close(struct exporter *e)
 
 static void add_problem(void *owner, const char *problem)
 {
-	diagnostics_add(owner, NULL, "%s", problem);
+	diagnostics_add(owner, nullptr, "%s", problem);
 }
 
 void exporter_check(const struct otlp_config *config, struct diagnostics *problems)

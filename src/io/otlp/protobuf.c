@@ -105,10 +105,10 @@ static void put_number(struct buf *out, const struct field *f, struct str token)
 	union {
 		uint64_t bits;
 		double real;
-	} value = {strtoull(token.p, NULL, DECIMAL)};
+	} value = {strtoull(token.p, nullptr, DECIMAL)};
 
 	if (f->type == DOUBLE)
-		value.real = strtod(token.p, NULL);
+		value.real = strtod(token.p, nullptr);
 	put_varint(out, f->number << WIRE_BITS | (f->type == INTEGER ? WIRE_VARINT : WIRE_I64));
 	if (f->type == INTEGER)
 		put_varint(out, value.bits);

@@ -50,7 +50,7 @@ static void note_variables(const struct profiles *profiles, const struct profile
 			if (near.wanted.p &&
 			    !samples_have_variable(a, profiles, profile, lines, &near))
 				diagnostics_add(
-					notes, NULL,
+					notes, nullptr,
 					"profile %.*s: stakes_rules[%d].variable: no sample job "
 					"has \"%.*s\"; %s%.*s",
 					STR_ARG(profile->name), i, STR_ARG(near.wanted),
@@ -83,7 +83,7 @@ static const struct field_template *template_with(const struct profile *p, struc
 		if ((!field.p || str_eq(field, t->field)) && prints_variable(t, name))
 			return t;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* Checks see only the draft, so the model would have to repeat what the template prints. */
@@ -99,7 +99,7 @@ static void note_repeated_variables(const struct profile *profile, const struct 
 
 		if (template)
 			diagnostics_add(
-				notes, NULL,
+				notes, nullptr,
 				"profile %s: template.%s prints {{%s}}, and the check \"%s\" "
 				"makes the model write it again; remove it from one of them",
 				profile->name.p, template->field.p, name.p, check->name.p);
@@ -134,7 +134,7 @@ static void note_html(const struct profile *profile, const struct field_template
 	for (int i = 0; i < t->text.n; i++) {
 		if (!has_html(t->text.translation[i].text))
 			continue;
-		diagnostics_add(notes, NULL,
+		diagnostics_add(notes, nullptr,
 				"profile %s: template.%s contains HTML, but %s; "
 				"put the HTML in a layout (send.layout)",
 				profile->name.p, t->field.p,
@@ -152,7 +152,7 @@ static void note_unchecked_copies(const struct profile *profile, struct diagnost
 		if (profile->check[i].type->takes_formulas)
 			return;
 	if (profile->has_formulas)
-		diagnostics_add(notes, NULL,
+		diagnostics_add(notes, nullptr,
 				"profile %s: checks: nothing verifies that the model copies the "
 				"computed values; add {type: grounding}",
 				profile->name.p);
@@ -180,7 +180,7 @@ static void note_mapping(const struct mapping *mapping, const struct profiles *p
 		profiles_named(profiles, mapping->profile, &(struct err){0});
 
 	if (mapping->data_subject.p && str_row(mapping->data_subject, mapping->id, mapping->n_id))
-		diagnostics_add(notes, NULL,
+		diagnostics_add(notes, nullptr,
 				"kafka.mappings.%s.id: %s is also the data subject, but ids are "
 				"logged and remain after an erasure; prefer another member",
 				mapping->name.p, mapping->data_subject.p);
@@ -188,14 +188,14 @@ static void note_mapping(const struct mapping *mapping, const struct profiles *p
 	    !profile->data_subject.p &&
 	    !(profile->input && input_member(profile->input, "data_subject")))
 		diagnostics_add(
-			notes, NULL,
+			notes, nullptr,
 			"kafka.mappings.%s: without a data_subject, `draftmill erase` cannot "
 			"find its jobs, except by an email address",
 			mapping->name.p);
 	if (mapping->follow && mapping->n_filter && profile && !profile->send &&
 	    !(profile->input && profile->input->n_filter))
 		diagnostics_add(
-			notes, NULL,
+			notes, nullptr,
 			"kafka.mappings.%s.follow: later events skip the mapping's filter, so a "
 			"row that no longer matches it keeps its job; give the profile %s an "
 			"`input.filter`",
@@ -205,7 +205,7 @@ static void note_mapping(const struct mapping *mapping, const struct profiles *p
 static void note_cleartext(const struct provider *provider, struct diagnostics *notes)
 {
 	if (provider->base_url && endpoint_is_cleartext(provider->base_url))
-		diagnostics_add(notes, NULL,
+		diagnostics_add(notes, nullptr,
 				"providers.%.*s.base_url: http:// sends %s unencrypted; "
 				"use https:// unless you trust the network",
 				STR_ARG(provider->name),
@@ -221,7 +221,7 @@ static void note_unenforced_schema(const struct profile *profile, struct diagnos
 		const struct str note = format_schema_note(a, profile, role);
 
 		if (note.p)
-			diagnostics_add(notes, NULL, "%s", note.p);
+			diagnostics_add(notes, nullptr, "%s", note.p);
 	}
 	arena_free(a);
 }
@@ -238,7 +238,7 @@ void check_config_advise(const struct settings *settings, const struct profiles 
 		note_cleartext(&settings->provider[i], notes);
 	for (int i = 0; i < settings->n_model; i++) /* no response says whether it was applied */
 		if (settings->model[i].temperature_milli != TEMPERATURE_UNSET)
-			diagnostics_add(notes, NULL,
+			diagnostics_add(notes, nullptr,
 					"models.%.*s.temperature: may have no effect, because some "
 					"models silently ignore it; see the documentation of %.*s",
 					STR_ARG(settings->model[i].name),
@@ -249,18 +249,18 @@ void check_config_advise(const struct settings *settings, const struct profiles 
 		const struct str name = profiles_name_at(profiles, i);
 		if (profile->mode == MODE_REFLECT)
 			diagnostics_add(
-				notes, NULL,
+				notes, nullptr,
 				"profile %.*s: in mode reflect the generator reviews its own "
 				"drafts and tends to miss its own mistakes; use another model as "
 				"the critic",
 				STR_ARG(name));
 		if (profile->batch_api && !profile_offers_batch_api(profile, &err))
-			diagnostics_add(notes, NULL, "batch_api: %s", err.text);
+			diagnostics_add(notes, nullptr, "batch_api: %s", err.text);
 		note_variables(profiles, profile, notes);
 		note_unchecked_copies(profile, notes);
 		note_unenforced_schema(profile, notes);
 		if (profile->send && (profile->n_field > 2 || profile->n_output_field > 2))
-			diagnostics_add(notes, NULL,
+			diagnostics_add(notes, nullptr,
 					"profile %.*s: fields: only subject and body are emailed; "
 					"merge the others into the body if readers need them",
 					STR_ARG(name));
@@ -271,7 +271,7 @@ void check_config_advise(const struct settings *settings, const struct profiles 
 		if (profile->mode == MODE_CRITIC_REFINER &&
 		    model_same(&profile->model[ROLE_CRITIC], &profile->model[ROLE_REFINER]))
 			diagnostics_add(
-				notes, NULL,
+				notes, nullptr,
 				"profile %.*s: models.refiner: the critic would review its own "
 				"edits; omit the refiner to use the generator's model",
 				STR_ARG(profile->name));

@@ -43,7 +43,7 @@ static void on_error(void *owner, const struct err *err)
 {
 	struct report *report = owner;
 
-	json_put_str(&report->json, NULL, str_c(err->text));
+	json_put_str(&report->json, nullptr, str_c(err->text));
 	put_line(report, err->text);
 }
 
@@ -55,14 +55,14 @@ static struct profiles *check_all(struct report *report, struct settings *settin
 	if (!settings_read(ctx->a, ctx->settings_path, report->options->flag,
 			   report->options->n_flag, settings, errors)) {
 		settings->n_model = 0; /* do not print prices of invalid models */
-		settings->time_zone = NULL;
+		settings->time_zone = nullptr;
 		put_line(report, "profiles and connections: not checked; fix the settings first");
-		return NULL;
+		return nullptr;
 	}
 	struct err err;
 	if (state_dir_check(settings->state_dir, &err) != ST_OK)
-		diagnostics_add(errors, NULL, "%s", err.text);
-	struct profiles *profiles = profiles_open(settings, NULL, errors);
+		diagnostics_add(errors, nullptr, "%s", err.text);
+	struct profiles *profiles = profiles_open(settings, nullptr, errors);
 	if (profiles) {
 		profiles_check_mappings(profiles, errors);
 		preflight_tools(settings, profiles, errors);
@@ -96,7 +96,7 @@ static void put_prices(struct report *report, const struct settings *settings)
 	for (int i = 0; i < settings->n_model; i++) {
 		const struct model *m = &settings->model[i];
 		int64_t cost = cost_micro_usd(m, usage, clock_unix_ms());
-		json_open(&report->json, NULL, '{');
+		json_open(&report->json, nullptr, '{');
 		json_put_str(&report->json, "name", m->name);
 		json_put_str(&report->json, "id", m->id);
 		json_put_usd(&report->json, "reference_call_usd", cost);
@@ -121,7 +121,7 @@ int check_config(struct context *ctx, const struct check_config_options *options
 	struct diagnostics notes = errors;
 	struct settings settings;
 
-	json_open(&report.json, NULL, '{');
+	json_open(&report.json, nullptr, '{');
 	json_open(&report.json, "problems", '[');
 	struct profiles *profiles = check_all(&report, &settings, ctx, &errors);
 	json_close(&report.json, ']');
@@ -138,9 +138,9 @@ int check_config(struct context *ctx, const struct check_config_options *options
 		check_config_advise(&settings, profiles, &notes);
 	for (int i = 0; report.probes.tier_warning && i < settings.n_model; i++)
 		if (report.probes.tier_warning[i].p)
-			diagnostics_add(&notes, NULL, "%s", report.probes.tier_warning[i].p);
+			diagnostics_add(&notes, nullptr, "%s", report.probes.tier_warning[i].p);
 	for (struct str line; str_part(&report.probes.refusals, "\n", &line) && line.n;)
-		diagnostics_add(&notes, NULL, "%.*s", STR_ARG(line));
+		diagnostics_add(&notes, nullptr, "%.*s", STR_ARG(line));
 	profiles_free(profiles);
 	json_close(&report.json, ']');
 

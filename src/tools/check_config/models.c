@@ -47,7 +47,7 @@ static void print_error_body(const struct prober *prober, const struct reply *re
 
 	fflush(stdout);
 	if (body.n)
-		terminal_error(NULL, 0, "  response", body.p);
+		terminal_error(nullptr, 0, "  response", body.p);
 }
 
 static void probe_ended(void *owner, const struct reply *reply)
@@ -75,7 +75,7 @@ static void probe_ended(void *owner, const struct reply *reply)
 	    (response.class == RESPONSE_rejected ||
 	     (response_is_answer(response.class) && !response.is_flex))) {
 		diagnostics_add(
-			prober->errors, NULL,
+			prober->errors, nullptr,
 			"models.%.*s.tier: %.*s has no flex tier (%.*s); set it to standard",
 			STR_ARG(model->name), STR_ARG(model->id),
 			STR_ARG(response.detail.p ? response.detail
@@ -93,7 +93,7 @@ static void probe_ended(void *owner, const struct reply *reply)
 	const struct str setting =
 		probe_setting(prober->arena, probe, response.class, http_status, response.detail);
 	diagnostics_add(
-		prober->errors, NULL, "models.%.*s: a probe as %s failed (%s, %s): %.*s; check %s",
+		prober->errors, nullptr, "models.%.*s: a probe as %s failed (%s, %s): %.*s; check %s",
 		STR_ARG(model->name), role_names[probe->call.role],
 		response_class_names[response.class], how.p, STR_ARG(sent->detail), setting.p);
 	print_error_body(prober, reply);
@@ -179,7 +179,7 @@ static void probe_role(struct prober *prober, const struct profile *profile, enu
 static void probe_model(struct prober *prober, const struct profiles *profiles,
 			const struct model *model)
 {
-	const struct profile *profile, *last_profile = NULL;
+	const struct profile *profile, *last_profile = nullptr;
 	struct model standard = *model;
 	struct call last_call;
 
@@ -241,7 +241,7 @@ struct probe_bill check_config_models(struct arena *a, const struct settings *se
 	for (int i = 0; i < settings->n_provider; i++)
 		if (check_provider(&prober, profiles, &settings->provider[i], offline, &err) !=
 		    ST_OK)
-			diagnostics_add(errors, NULL, "%s", err.text);
+			diagnostics_add(errors, nullptr, "%s", err.text);
 	prober.bill.tier_warning = services_tier_warnings(prober.gates.services, a);
 	prober.bill.refusals = arena_take(a, &prober.refusals);
 	free(prober.sent);

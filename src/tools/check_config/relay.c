@@ -33,7 +33,7 @@ bool check_config_relay(const struct smtp_settings *settings, struct diagnostics
 
 	smtp_free(smtp);
 	if (!is_working)
-		diagnostics_add(errors, NULL, "smtp: %s", err.text);
+		diagnostics_add(errors, nullptr, "smtp: %s", err.text);
 	return is_working;
 }
 
@@ -44,13 +44,13 @@ void check_config_advise_relay(const struct smtp_settings *smtp, const struct pr
 	struct err err;
 
 	if (lacks_password(smtp, &err))
-		diagnostics_add(notes, NULL,
+		diagnostics_add(notes, nullptr,
 				"smtp.password: %s. The relay was not checked; only senders and "
 				"test copies need that password",
 				err.text);
 	for (int i = 0; !smtp->url && (profile = profiles_at(profiles, i)); i++)
 		if (profile->send)
-			diagnostics_add(notes, NULL,
+			diagnostics_add(notes, nullptr,
 					"profile %.*s: it has `send`, but no relay is set, so its "
 					"emails stay queued; set smtp.url",
 					STR_ARG(profiles_name_at(profiles, i)));

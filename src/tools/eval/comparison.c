@@ -17,7 +17,7 @@ enum { LABEL_COLUMNS = 12, NAMES_BYTES_MAX = 64 << 10 };
 
 static void put_findings(struct terminal *term, const struct json *findings)
 {
-	terminal_fill(term, NULL,
+	terminal_fill(term, nullptr,
 		      json_size(findings) ? "*Compared with the baseline, the candidate*\n"
 					  : "*There are no finished pairs to compare.*\n");
 	findings_put_differences(term, findings);

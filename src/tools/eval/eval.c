@@ -37,7 +37,7 @@ static struct evaluation start(struct context *ctx, const struct evaluation_requ
 			     err.text);
 	if (evaluation.n_rejected && !explain_missing(ctx, evaluation.missing_variables))
 		terminal_error(
-			NULL, 0,
+			nullptr, 0,
 			arena_printf(
 				ctx->a, "The profile rejects %d of %d sampled jobs, for example",
 				evaluation.n_rejected, evaluation.n_rejected + evaluation.n_jobs)
@@ -59,7 +59,7 @@ static struct evaluation start(struct context *ctx, const struct evaluation_requ
 
 struct eval_result eval_run(struct context *ctx, const struct evaluation_request *request)
 {
-	static const char *const obstacles[] = {"paused", "day", NULL};
+	static const char *const obstacles[] = {"paused", "day", nullptr};
 	struct err err;
 
 	context_refuse_evaluation(ctx, request->baseline);

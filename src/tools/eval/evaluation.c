@@ -27,15 +27,15 @@ static enum status add_job(struct starter *s, struct arena *a, const struct pg_r
 			   struct err *err)
 {
 	static const char *const keys[] = {"id",	"profile",   "revision", "replaces",
-					   "not_after", KEPT_MEMBER, NULL};
+					   "not_after", KEPT_MEMBER, nullptr};
 	struct evaluation *evaluation = s->evaluation;
 	const char *baseline_no = pg_text(sample, i, BASELINE_NO).p;
 	const struct str values[] = {arena_printf(a, "\"%s/%s\"", evaluation->batch, baseline_no),
 				     json_quote(a, str_c(s->request->profile)),
-				     str_c(NULL),
-				     str_c(NULL),
-				     str_c(NULL),
-				     str_c(NULL)};
+				     str_c(nullptr),
+				     str_c(nullptr),
+				     str_c(nullptr),
+				     str_c(nullptr)};
 	struct job_row baseline = {.job_no = 0};
 	struct str profile_json;
 	struct job_line line;
@@ -69,7 +69,7 @@ static enum status add_job(struct starter *s, struct arena *a, const struct pg_r
 	job_row_seal(&row);
 	return pg_query(s->pg, SQL(eval_add_job),
 			QUERY_PARAMS(job_row_json(a, &row), arena_hex(a, line.sha, SHA_BYTES).p),
-			NULL, err);
+			nullptr, err);
 }
 
 static enum status find_missing(struct starter *s, struct arena *a, const struct pg_rows *sample,
@@ -78,7 +78,7 @@ static enum status find_missing(struct starter *s, struct arena *a, const struct
 	const struct profile *profile =
 		profiles_named(s->profiles, str_c(s->request->profile), err);
 	struct buf jobs = BUF(NUMBERS_BYTES_MAX);
-	struct pg_rows *rows = NULL;
+	struct pg_rows *rows = nullptr;
 
 	if (!profile)
 		return ST_OK; /* The rejection says so. */
@@ -102,7 +102,7 @@ static enum status add_sample(struct starter *s, struct arena *a, struct err *er
 	const char *const param[] = {request->baseline, request->profile,
 				     arena_int(a, request->n_sample).p,
 				     arena_int(a, request->budget_micro_usd).p, request->actor};
-	struct pg_rows *sample = NULL;
+	struct pg_rows *sample = nullptr;
 	enum status status = pg_query(s->pg, SQL(eval_start), param, 5, &sample, err);
 
 	if (pg_n(sample))
@@ -122,7 +122,7 @@ static enum status add_sample(struct starter *s, struct arena *a, struct err *er
 	const char *const rejected[] = {s->evaluation->batch,
 					arena_printf(a, "%d", s->evaluation->n_rejected).p};
 
-	return pg_query(s->pg, SQL(eval_note_rejected), rejected, 2, NULL, err);
+	return pg_query(s->pg, SQL(eval_note_rejected), rejected, 2, nullptr, err);
 }
 
 enum status evaluation_start(struct arena *a, struct pg *pg, struct profiles *profiles,
@@ -132,16 +132,16 @@ enum status evaluation_start(struct arena *a, struct pg *pg, struct profiles *pr
 	struct starter s = {.pg = pg, .profiles = profiles, .request = request, .evaluation = out};
 	struct err unused;
 
-	*out = (struct evaluation){.batch = NULL};
-	enum status status = pg_query(pg, SQL(begin), NULL, 0, NULL, err);
+	*out = (struct evaluation){.batch = nullptr};
+	enum status status = pg_query(pg, SQL(begin), nullptr, 0, nullptr, err);
 
 	if (status == ST_OK)
 		status = add_sample(&s, a, err);
 	if (status == ST_OK && out->n_jobs > 0)
-		return pg_query(pg, SQL(commit), NULL, 0, NULL, err);
-	out->batch = NULL;
+		return pg_query(pg, SQL(commit), nullptr, 0, nullptr, err);
+	out->batch = nullptr;
 	out->is_refused = status != ST_OK && pg_was_refused(pg);
-	if (pg_query(pg, SQL(rollback), NULL, 0, NULL, status == ST_OK ? err : &unused) != ST_OK)
+	if (pg_query(pg, SQL(rollback), nullptr, 0, nullptr, status == ST_OK ? err : &unused) != ST_OK)
 		return ST_DOWN;
 	return status;
 }

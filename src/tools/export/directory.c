@@ -91,7 +91,7 @@ static struct file_entry *find_entry(const struct directory *d, const char *name
 	struct file_entry *const *found =
 		tfind(&(struct file_entry){.name = name}, &d->by_name, compare_names);
 
-	return found ? *found : NULL;
+	return found ? *found : nullptr;
 }
 
 static struct file_entry *add_entry(struct directory *d, const char *name)
@@ -111,7 +111,7 @@ static struct str read_whole(const struct directory *d, struct arena *a, const c
 			     off_t max_bytes)
 {
 	const int fd = openat(d->fd, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	struct str content = str_c(NULL);
+	struct str content = str_c(nullptr);
 	struct stat info;
 
 	if (fd < 0)
@@ -134,7 +134,7 @@ static void write_whole(const struct directory *d, struct arena *a, const char *
 
 	(void)unlinkat(d->fd, hidden, 0); /* left by an export that was killed */
 	const int fd = openat(d->fd, hidden, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, DEFFILEMODE);
-	FILE *out = fd < 0 ? NULL : fdopen(fd, "w");
+	FILE *out = fd < 0 ? nullptr : fdopen(fd, "w");
 	const bool is_written = out && fwrite(content.p, 1, content.n, out) == content.n &&
 				fflush(out) == 0 && fsync(fd) == 0 &&
 				renameat(d->fd, hidden, d->fd, name) == 0;

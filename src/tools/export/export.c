@@ -18,7 +18,7 @@ enum { ROW_BYTES_MAX = 256 << 20 };
 /* Column groups, in output order. */
 enum group { LEADING, FIELDS, VARIABLES, TRAILING, N_GROUPS };
 static const char *const object_names[N_GROUPS] = {[FIELDS] = "fields", [VARIABLES] = "variables"};
-static const char *const leading_names[] = {"id", "text", "state", "reason", "detail", NULL};
+static const char *const leading_names[] = {"id", "text", "state", "reason", "detail", nullptr};
 
 struct column {
 	struct str key;	       /* first, for str_row() */
@@ -46,14 +46,14 @@ struct export
 
 static bool has_column(const struct export *export, enum group group, struct str key)
 {
-	return str_row(key, export->columns[group].column, export->columns[group].n) != NULL;
+	return str_row(key, export->columns[group].column, export->columns[group].n) != nullptr;
 }
 
 /* Returns NULL if there is such a column already. */
 static struct column *append(struct arena *a, struct columns *columns, struct str key)
 {
 	if (str_row(key, columns->column, columns->n))
-		return NULL;
+		return nullptr;
 	mem_grow(columns->column, columns->n, columns->cap);
 	columns->column[columns->n] = (struct column){.key = arena_str(a, key)};
 	return &columns->column[columns->n++];
@@ -155,13 +155,13 @@ static const struct json *cell_of(const struct export *export, const struct json
 
 	if (group == LEADING && str_is(column->key, "text") &&
 	    has_all_fields(export, json_get(row, "fields")))
-		return NULL;
+		return nullptr;
 
-	const struct json *nested = column->path.n ? parent : NULL;
+	const struct json *nested = column->path.n ? parent : nullptr;
 
 	for (int i = 0; nested && i < column->path.n; i++)
 		nested = column->path.step[i].key.p ? json_get(nested, column->path.step[i].key.p)
-						    : NULL;
+						    : nullptr;
 	return nested ? nested : json_get(parent, column->key.p);
 }
 
@@ -308,7 +308,7 @@ enum status export_write_header(struct export *export, FILE *out, struct err *er
 		if (!export->n_columns)
 			add_column(export, LEADING, STR_OF("id"));
 		fputs(UTF8_BOM, out);
-		put_record(export, NULL, out);
+		put_record(export, nullptr, out);
 	}
 	return ST_OK;
 }
@@ -327,7 +327,7 @@ enum status export_write_row(const struct export *export, struct str json, FILE 
 
 enum status export_write(struct export *export, FILE *out, struct err *err)
 {
-	char *line = NULL;
+	char *line = nullptr;
 	size_t cap = 0;
 
 	if (!export->error.text[0] && fseeko(export->spool, 0, SEEK_SET) != 0)

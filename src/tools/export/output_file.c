@@ -28,7 +28,7 @@ static const char output_page_css[] = {
 /* Windows reserves these names with any extension. */
 static bool is_device(struct arena *a, struct str id)
 {
-	static const char *const names[] = {"con", "prn", "aux", "nul", NULL};
+	static const char *const names[] = {"con", "prn", "aux", "nul", nullptr};
 	struct str rest = text_lower(a, id), first;
 
 	str_part(&rest, ".", &first);
@@ -163,13 +163,13 @@ static void put_element(struct buf *out, const char *open, struct str text, cons
 
 static void put_part(struct arena *a, struct buf *out, struct str text, bool is_markdown)
 {
-	buf_str(out, is_markdown ? markdown_to_html(a, text) : email_plain_to_html(a, NULL, text));
+	buf_str(out, is_markdown ? markdown_to_html(a, text) : email_plain_to_html(a, nullptr, text));
 }
 
 /* Lists the values of a typed output under their paths. */
 static void put_values(struct arena *a, struct buf *out, struct str json, bool is_markdown)
 {
-	const struct answer text = answer_of_json(a, NULL, json);
+	const struct answer text = answer_of_json(a, nullptr, json);
 
 	buf_puts(out, "<dl>\n");
 	for (const struct field *f = text.field; f < text.field + text.n_field; f++) {

@@ -75,7 +75,7 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 		why = arena_printf(a, "%s; an earlier revision has an output", why.p);
 	if (pg_text(rows, i, ERROR).p)
 		why = arena_printf(a, "%s; last error: %s", why.p, pg_text(rows, i, ERROR).p);
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "id", pg_text(rows, i, ID));
 	json_put_str(&o, "state", pg_text(rows, i, STATE));
 	json_put_str(&o, "reason", pg_text(rows, i, REASON));
@@ -86,7 +86,7 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 		     pg_text(rows, i, REVISION).p ? pg_text(rows, i, REVISION) : STR_OF("null"));
 	json_put_str(&o, "batch", pg_text(rows, i, BATCH));
 	json_close(&o, '}');
-	export_add(export, arena_take(a, &text), str_c(NULL));
+	export_add(export, arena_take(a, &text), str_c(nullptr));
 	arena_free(a);
 }
 
@@ -121,7 +121,7 @@ static bool add_output(struct context *ctx, struct export *export, struct direct
 	} else {
 		export_add(export, json, schema_of(ctx, schemas, pg_text(rows, i, TYPED_VERSION)));
 	}
-	return json.p != NULL;
+	return json.p != nullptr;
 }
 
 /* Describes the outputs that the export will leave out because they are not released yet. It runs
@@ -169,7 +169,7 @@ static long long read_rows(struct context *ctx, const struct outputs_query *quer
 	const char *param[] = {query->options->batch, time_text(ctx->a, query->since_ms),
 			       time_text(ctx->a, query->until_ms), query->options->source};
 	const int n_param = query->options->wants_missing ? N_PARAMS - 1 : N_PARAMS;
-	struct node *schemas = node_new(ctx->a, NODE_MAP, str_c(NULL));
+	struct node *schemas = node_new(ctx->a, NODE_MAP, str_c(nullptr));
 	struct cursor c = {0};
 	long long n_altered = 0;
 
@@ -273,7 +273,7 @@ static void lock_cursor(struct context *ctx, struct outputs_query *query)
 			     "--since: only the first export with a name can choose where to "
 			     "start; omit --since or --since-last");
 	if (batch.p ? !query->options->batch || !str_is(batch, query->options->batch)
-		    : query->options->batch != NULL)
+		    : query->options->batch != nullptr)
 		context_fail(ctx, EXIT_USAGE,
 			     "--batch: %s was first exported %s%s; use another name, or outputs "
 			     "would be skipped",
@@ -292,7 +292,7 @@ static void advance_cursor(struct context *ctx, const struct outputs_query *quer
 	context_execute(ctx, SQL(export_advance_cursor), query->cursor, query->options->batch,
 			time_text(ctx->a, query->until_ms));
 	context_script(ctx, SQL(commit));
-	ctx->consequence = NULL;
+	ctx->consequence = nullptr;
 }
 
 static void print_summary(const struct context *ctx, const struct outputs_query *query, long long n)
@@ -330,9 +330,9 @@ void export_outputs(struct context *ctx, const struct export_options *options)
 		lock_cursor(ctx, &query);
 
 	const enum export_format format = options->as_json ? EXPORT_JSONL : EXPORT_CSV;
-	struct export *export = options->dir ? NULL : export_new(format);
+	struct export *export = options->dir ? nullptr : export_new(format);
 	struct directory *directory =
-		options->dir ? directory_open(ctx, options->dir, options->as_html) : NULL;
+		options->dir ? directory_open(ctx, options->dir, options->as_html) : nullptr;
 	const long long n_altered = read_rows(ctx, &query, export, directory);
 	const long long n = directory ? directory_close(directory) : export_count(export);
 

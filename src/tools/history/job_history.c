@@ -21,14 +21,14 @@ static void put_input(struct arena *a, const struct profile *profile, const stru
 {
 	struct json_out o = {.buf = out};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "task", job->spec.task);
 	json_open(&o, "variables", '[');
 	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable;
 	     v++) {
 		if (variable_is_implied(v))
 			continue;
-		json_open(&o, NULL, '{');
+		json_open(&o, nullptr, '{');
 		json_put_str(&o, "name", v->typed.name);
 		json_put_str(&o, "value", v->typed.value);
 		json_put_bool(&o, "private", variable_is_private(v));
@@ -75,7 +75,7 @@ static const char *explain(struct arena *a, const struct json *stop)
 	struct buf names = BUF(SIZE_MAX / 2);
 
 	if (reason == STOP_NONE)
-		return NULL;
+		return nullptr;
 	for (size_t i = 0; i < json_size(failures); i++)
 		stop_reason_add_check(&names, member_str(json_item(failures, i), "name"),
 				      member_bool(json_item(failures, i), "is_tool"), false);
@@ -88,7 +88,7 @@ static enum status read_job(struct arena *a, struct pg *pg, const char *job_no,
 			    struct err *err)
 {
 	struct buf input = BUF(INPUT_BYTES_MAX);
-	struct json *stop = NULL;
+	struct json *stop = nullptr;
 	enum status status = load_input(a, pg, job_no, &input, err);
 
 	if (status == ST_OK)
@@ -117,7 +117,7 @@ static enum status find_matches(struct pg *pg, const struct job_history_options 
 	const bool is_number = str_to_int(str_c(name), 0, INT64_MAX, &number);
 	const enum status status = query_json(
 		pg, SQL(history_matches),
-		QUERY_PARAMS(is_number ? name : NULL, name, options->source), &h->matches, err);
+		QUERY_PARAMS(is_number ? name : nullptr, name, options->source), &h->matches, err);
 
 	if (status != ST_OK)
 		return status;
@@ -133,7 +133,7 @@ enum status job_history_read(struct arena *a, struct pg *pg,
 				     .source = options->source,
 				     .n_newest = VERIFIED_JOBS_MAX,
 				     .check_approval = approval_verify};
-	const char *job_no = options->name ? NULL : arena_int(a, options->job_no).p;
+	const char *job_no = options->name ? nullptr : arena_int(a, options->job_no).p;
 
 	*out = (struct job_history){0};
 

@@ -14,7 +14,7 @@ const struct model *judge_named_model(struct context *ctx)
 	const struct str name = ctx->settings.judge_model;
 
 	if (!name.n)
-		return NULL;
+		return nullptr;
 
 	const struct model *model = settings_model(&ctx->settings, name);
 
@@ -57,7 +57,7 @@ static struct str related_writer(struct context *ctx, const struct model *judge,
 				     "add it to `models` with this id and a `family`",
 				     STR_ARG(writer.id));
 	}
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 static bool has_provider(const struct pg_rows *providers, const struct model *model)

@@ -128,7 +128,7 @@ static void join_excerpts(struct arena *a, struct job_spec *spec, const struct j
 {
 	const struct excerpts *own = spec->excerpts, *more = other->excerpts;
 
-	spec->excerpts = NULL;
+	spec->excerpts = nullptr;
 	if (!own || !more || sources_bytes(spec) != sources_bytes(other))
 		return;
 
@@ -158,7 +158,7 @@ static const struct side *choose_job(const struct side *baseline, const struct s
 	const struct str name = variables_exposed(baseline->job, candidate->job);
 
 	return !name.p ? candidate
-		       : ERR_SET(err, NULL,
+		       : ERR_SET(err, nullptr,
 				 "variables.%s: is private in the baseline, but the judge would "
 				 "see it; declare it as private, and evaluate the profile again",
 				 name.p);
@@ -171,7 +171,7 @@ enum status drafts_load(const struct pg_rows *rows, struct profiles *profiles,
 	struct arena *a = history->arena;
 	const int n = pg_n(rows);
 	struct side side[DRAFTS_MAX];
-	struct side *baseline = NULL, *candidate = NULL;
+	struct side *baseline = nullptr, *candidate = nullptr;
 
 	if (n < 1 || n > DRAFTS_MAX)
 		BUG("the judge was asked about %d drafts", n);

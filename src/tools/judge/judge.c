@@ -68,7 +68,7 @@ static enum status prepare(void *owner, struct question *q, struct err *err)
 	const char *param[] = {pg_text(judge->missing, q->no, MISSING_JOB_NO).p,
 			       pg_text(judge->missing, q->no, MISSING_FIRST_NO).p,
 			       pg_text(judge->missing, q->no, MISSING_SECOND_NO).p};
-	struct pg_rows *rows = NULL;
+	struct pg_rows *rows = nullptr;
 	enum status status = pg_query(judge->pg, SQL(judge_drafts), param, 3, &rows, err);
 
 	if (status == ST_OK && pg_n(rows) > 0) /* otherwise it was just erased */
@@ -129,7 +129,7 @@ static enum status end(void *owner, const struct question *q, struct err *err)
 	const char *param[] = {arena_int(a, q->ticket).p, verdict_of(q),
 			       arena_int(a, q->cost_micro_usd).p};
 
-	return pg_query(judge->pg, SQL(judge_end), param, 3, NULL, err);
+	return pg_query(judge->pg, SQL(judge_end), param, 3, nullptr, err);
 }
 
 /* ---- the sample ---- */
@@ -167,13 +167,13 @@ static void read_templates(struct context *ctx, struct judge *judge)
 static void draw_sample(struct context *ctx, struct judge *judge)
 {
 	const char *n_pairs = judge->options->n_pairs == JUDGE_PAIRS_DEFAULT
-				      ? NULL
+				      ? nullptr
 				      : arena_int(ctx->a, judge->options->n_pairs).p;
 	const struct pg_rows *rows =
 		context_rows(ctx, SQL(judge_draw), judge->options->batch, n_pairs,
 			     arena_int(ctx->a, judge->options->n_passed).p);
 
-	judge->sample = pg_n(rows) ? pg_text(rows, 0, 0).p : NULL;
+	judge->sample = pg_n(rows) ? pg_text(rows, 0, 0).p : nullptr;
 	if (!judge->sample)
 		context_fail(ctx, EXIT_TEMPORARY,
 			     "another judge is running; wait for it to finish");
@@ -218,15 +218,15 @@ static int exit_status_of(const struct json *summary)
 struct judge_result judge_run(struct context *ctx, const struct judge_options *options)
 {
 	struct judge judge = {.options = options, .settings = &ctx->settings};
-	struct json *summary = NULL;
+	struct json *summary = nullptr;
 	struct err err;
 
-	context_profiles(ctx, NULL);
+	context_profiles(ctx, nullptr);
 	judge.profiles = ctx->profiles;
 	judge.pg = context_connect(ctx);
 	ctx->activity = ACTIVITY_JUDGE;
 	judge.model = judge_named_model(ctx);
-	judge.named_id = judge.model ? arena_str(ctx->a, judge.model->id).p : NULL;
+	judge.named_id = judge.model ? arena_str(ctx->a, judge.model->id).p : nullptr;
 	read_templates(ctx, &judge);
 	draw_sample(ctx, &judge);
 	if (pg_n(judge.missing) > 0)
@@ -236,7 +236,7 @@ struct judge_result judge_run(struct context *ctx, const struct judge_options *o
 	const bool is_known = member_bool(context_keep(ctx, summary), "is_batch_known");
 
 	if (status != ST_OK)
-		return (struct judge_result){.summary = is_known ? summary : NULL,
+		return (struct judge_result){.summary = is_known ? summary : nullptr,
 					     .error = arena_str(ctx->a, str_c(err.text)).p,
 					     .exit_status = status == ST_DOWN ? EXIT_TEMPORARY
 									      : EXIT_CONFIG};

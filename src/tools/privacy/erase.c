@@ -24,7 +24,7 @@ static const char *request(struct context *ctx, const char *key, const char *job
 	int64_t begin_ms = 0; /* after the first attempt, whose search may be long */
 	bool is_quiet = true;
 
-	for (;; poll(NULL, 0, POLL_MS)) {
+	for (;; poll(nullptr, 0, POLL_MS)) {
 		const struct pg_rows *rows = context_loop_rows(ctx, SQL(erase_request), key, job);
 
 		if (pg_n(rows))
@@ -55,7 +55,7 @@ static bool await_withdrawals(struct context *ctx, int64_t timeout_ms)
 {
 	const int64_t until_ms = clock_mono_ms() + timeout_ms;
 
-	for (; pg_n(context_loop_rows(ctx, SQL(erase_is_announcing))); poll(NULL, 0, POLL_MS))
+	for (; pg_n(context_loop_rows(ctx, SQL(erase_is_announcing))); poll(nullptr, 0, POLL_MS))
 		if (clock_mono_ms() >= until_ms)
 			return false;
 	return true;

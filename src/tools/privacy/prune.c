@@ -28,7 +28,7 @@ static void roll_up(struct context *ctx)
 static void prune_jobs(struct context *ctx, struct prune *p)
 {
 	enum { LAST_NO, N_EXAMINED, N_JOBS, N_DEAD_LETTERS };
-	const char *before = p->days ? NULL : p->before, *after = "0";
+	const char *before = p->days ? nullptr : p->before, *after = "0";
 	int64_t n_expired = pg_int(context_rows(ctx, SQL(prune_count), p->days, before), 0, 0);
 	int64_t n_examined = 0, n_jobs = 0, n_dead_letters = 0, n_rows = 0, n;
 
@@ -80,7 +80,7 @@ static int drop_months(struct context *ctx, struct prune *p)
 				      month.p, blocker.p);
 		} else {
 			n_attempts = 0;
-			json_open(&p->out, NULL, '{');
+			json_open(&p->out, nullptr, '{');
 			json_put_str(&p->out, "month", month);
 			json_put_int(&p->out, "n_jobs", pg_int(rows, 0, N_JOBS));
 			json_put_int(&p->out, "megabytes", pg_int(rows, 0, N_BYTES) / 1000000);
@@ -106,7 +106,7 @@ int prune(struct context *ctx, const char *month, struct str *result)
 			     "example, to the settings");
 
 	ctx->activity = ACTIVITY_ERASE;
-	json_open(&p.out, NULL, '{');
+	json_open(&p.out, nullptr, '{');
 	roll_up(ctx);
 	context_check(ctx, meanings_complete(context_connect(ctx), &ctx->progress, &ctx->err));
 	prune_jobs(ctx, &p);

@@ -112,8 +112,8 @@ static struct finding finding_of(const struct reading *r, const struct question 
 		if (points_at(issue, text, run, n_run))
 			return (struct finding){.verdict = CRITIC_CAUGHT};
 
-		const struct json_node *root = issue->at < 0 ? NULL : draft_root(&text->draft);
-		const struct json_node *node = root ? json_node_at(root, issue->at) : NULL;
+		const struct json_node *root = issue->at < 0 ? nullptr : draft_root(&text->draft);
+		const struct json_node *node = root ? json_node_at(root, issue->at) : nullptr;
 
 		finding = (struct finding){CRITIC_FAILED,
 					   node && !node->text.n ? node->path : issue->snippet,

@@ -118,14 +118,14 @@ static struct str constraints_of(struct arena *a, const struct judged_text *text
 	struct buf json = BUF(4 * MESSAGE_BYTES_MAX);
 	struct json_out o = {.buf = &json};
 
-	json_open(&o, NULL, '[');
+	json_open(&o, nullptr, '[');
 	for (int i = 0; i < job->spec.n_constraint; i++)
-		json_put_str(&o, NULL, variables_mask(a, secrets, job->spec.constraint[i]));
+		json_put_str(&o, nullptr, variables_mask(a, secrets, job->spec.constraint[i]));
 	for (int i = 0; job->kept && i < job->kept->change_requests.n; i++)
-		json_put_str(&o, NULL,
+		json_put_str(&o, nullptr,
 			     variables_mask(a, secrets, job->kept->change_requests.text[i]));
 	for (size_t i = 0; i < json_size(requests); i++)
-		json_put_str(&o, NULL,
+		json_put_str(&o, nullptr,
 			     variables_mask(a, secrets, json_str(json_item(requests, i))));
 	json_close(&o, ']');
 	json_free(requests);
@@ -144,9 +144,9 @@ static bool is_readable(const struct judged_text *text)
 static bool bind_job(struct arena *a, const struct loader *loader, const struct judged_text *text,
 		     struct critic_test_case *out, struct err *err)
 {
-	static const char *const keys[] = {"profile", "limits", KEPT_MEMBER, NULL};
-	const struct str values[] = {json_quote(a, loader->profile->name), str_c(NULL),
-				     str_c(NULL)};
+	static const char *const keys[] = {"profile", "limits", KEPT_MEMBER, nullptr};
+	const struct str values[] = {json_quote(a, loader->profile->name), str_c(nullptr),
+				     str_c(nullptr)};
 	const struct job_defaults defaults = {
 		.today = text->stored.job.today, .is_reread = true, .is_test_case = true};
 	const struct str message = message_with_members(a, text->payload, keys, values);
@@ -166,7 +166,7 @@ static bool bind_job(struct arena *a, const struct loader *loader, const struct 
 	if (is_private(a, text, &secrets))
 		return ERR_SET(err, false, "its text has a private value");
 	line.job.payload = message_with_members(
-		a, line.job.payload, (const char *const[]){"constraints", NULL}, &constraints);
+		a, line.job.payload, (const char *const[]){"constraints", nullptr}, &constraints);
 	return test_strip_job(loader->ctx->a, loader->ctx->profiles, &line, out, err);
 }
 
@@ -271,7 +271,7 @@ static struct str parent_before(struct arena *a, const struct json_change *chang
 	struct buf json = BUF(SIZE_MAX / 2);
 	struct json_out o = {.buf = &json};
 
-	json_open(&o, NULL, parent->json.p[0]);
+	json_open(&o, nullptr, parent->json.p[0]);
 	for (int i = 0; i <= parent->n_child; i++) {
 		if (old && i == change->index)
 			json_put_raw(&o, old->key.p, old->json);

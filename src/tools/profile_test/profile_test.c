@@ -91,7 +91,7 @@ static void use_profile(struct test_result *test, int i)
 {
 	struct context *ctx = test->ctx;
 	const char *name = test->options->critic;
-	const struct model *critic = name ? settings_model(&ctx->settings, str_c(name)) : NULL;
+	const struct model *critic = name ? settings_model(&ctx->settings, str_c(name)) : nullptr;
 	struct str arm;
 
 	if (name && !critic)

@@ -63,14 +63,14 @@ static void put_public(struct stripping *s, const char *key, const struct json *
 	if (json_kind(value) == JSON_ARRAY) {
 		json_open(&s->out, key, '[');
 		for (size_t i = 0; i < json_size(value); i++)
-			put_public(s, NULL, json_item(value, i), declared);
+			put_public(s, nullptr, json_item(value, i), declared);
 		json_close(&s->out, ']');
 	} else if (json_kind(value) == JSON_OBJECT) {
 		json_open(&s->out, key, '{');
 		for (size_t i = 0; json_member(value, i, &name, &member); i++) {
 			const struct declaration *d =
 				declared ? str_row(name, declared->member, declared->n_member)
-					 : NULL;
+					 : nullptr;
 
 			if (!d || !declaration_is_private(d))
 				put_public(s, name.p, member, d);
@@ -108,7 +108,7 @@ static struct str public_message(struct arena *a, const struct job_line *line)
 {
 	static const char *const keys[] = {"task",	  "language",	 "variables", "literal",
 					   "constraints", "checks",	 "sources",   "draft",
-					   "issues",	  "date_orders", NULL};
+					   "issues",	  "date_orders", nullptr};
 	const struct declaration variables = {.member = line->profile->variable,
 					      .n_member = line->profile->n_variable};
 	struct buf text = BUF(2 * PAYLOAD_BYTES_MAX);
@@ -118,11 +118,11 @@ static struct str public_message(struct arena *a, const struct job_line *line)
 
 	if (message_read(a, &(struct record){.value = line->job.payload}, &m, &err) != DEAD_NONE)
 		BUG("a valid job has an invalid message: %s", err.text);
-	json_open(&s.out, NULL, '{');
+	json_open(&s.out, nullptr, '{');
 	for (const char *const *key = keys; *key; key++)
 		if (message_has(m.body, *key))
 			put_public(&s, *key, json_get(m.body, *key),
-				   strcmp(*key, "variables") == 0 ? &variables : NULL);
+				   strcmp(*key, "variables") == 0 ? &variables : nullptr);
 	put_public_shown_dates(&s);
 	json_put_str(&s.out, "submission_day", line->job.today);
 	json_close(&s.out, '}');
@@ -212,7 +212,7 @@ struct test_sample test_sample_rows(struct context *ctx, const struct profile *p
 	struct jobfile_line line;
 	enum jobfile_result got;
 
-	while ((got = jobfile_next(file, NULL, &line)) != JOBFILE_END) {
+	while ((got = jobfile_next(file, nullptr, &line)) != JOBFILE_END) {
 		if (got == JOBFILE_JOB)
 			offer(ctx, profile, &line, &best, &why);
 		else if (got == JOBFILE_REFUSED || got == JOBFILE_IO_ERROR)

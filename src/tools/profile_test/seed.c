@@ -158,7 +158,7 @@ static struct defects add_copy(struct seeder *s, struct arena *scratch,
 			return rejection(DEFECT_CHECK, after.result[i].instruction);
 	copy.old = arena_str(s->a, copy.old);
 	copy.new = arena_str(s->a, copy.new);
-	copy.reason = arena_str(s->a, copy.reason.n ? copy.reason : str_c(NULL));
+	copy.reason = arena_str(s->a, copy.reason.n ? copy.reason : str_c(nullptr));
 	copy.is_generated = true;
 	s->cases.text[s->cases.n_text++] = copy;
 	return (struct defects){0};
@@ -252,13 +252,13 @@ static struct defects add_defect(struct seeder *s, const struct question *q,
 static enum question_state read_defect(void *owner, struct question *q,
 				       const struct response *response)
 {
-	struct json *object = NULL;
+	struct json *object = nullptr;
 	struct str text;
 	enum shape shape;
 	struct err err;
 
 	if (!unwrap_object(response->text, &object, &text, &shape, &err))
-		object = NULL;
+		object = nullptr;
 	q->call.defects = add_defect(owner, q, object);
 	json_free(object);
 	if (!q->call.defects.kinds || q->call.is_repeat)

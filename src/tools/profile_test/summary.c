@@ -434,7 +434,7 @@ static void put_cases(struct terminal *term, const struct test_result *test, boo
 	for (int i = 0; i < test->cases.n_text; i++) {
 		const enum critic_verdict verdict = test->finding[i].verdict;
 
-		if ((test->cases.text[i].category.p != NULL) != of_defects ||
+		if ((test->cases.text[i].category.p != nullptr) != of_defects ||
 		    verdict == CRITIC_SILENT ||
 		    verdict == (of_defects ? CRITIC_CAUGHT : CRITIC_PASSED))
 			continue;

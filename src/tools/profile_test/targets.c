@@ -36,7 +36,7 @@ struct str test_target_name(struct arena *a, const struct profile *profile, int 
 bool test_is_content(struct str category)
 {
 	static const char *const wording[] = {"grammar", "spelling", "punctuation", "tone",
-					      "style",	 "clarity",  "structure",   NULL};
+					      "style",	 "clarity",  "structure",   nullptr};
 
 	for (const char *const *name = wording; *name; name++)
 		if (str_is(category, *name))

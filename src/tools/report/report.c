@@ -22,7 +22,7 @@ static const struct json *read_alerts(struct context *ctx)
 	struct buf retirements = BUF(RETIREMENTS_BYTES_MAX);
 	struct json_out o = {.buf = &retirements};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	for (int i = 0; i < settings->n_model; i++)
 		if (settings->model[i].retirement_ms)
 			json_put_int(&o, settings->model[i].name.p,
@@ -57,15 +57,15 @@ static const struct json *combine(struct context *ctx, const struct json *outcom
 				  const struct json *metrics, const struct json *spending)
 {
 	static const char *const only_for_pages[] = {"n_revising", "n_closed", "n_aborted",
-						     "n_approved", NULL};
+						     "n_approved", nullptr};
 	struct buf text = BUF(TERMINAL_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 	struct json *report;
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	if (outcomes)
 		json_put_members(&o, outcomes, only_for_pages);
-	json_put_members(&o, metrics, (const char *const[]){NULL});
+	json_put_members(&o, metrics, (const char *const[]){nullptr});
 	json_open(&o, "spending", '{');
 	put_member(&o, spending, "usd", "0");
 	put_member(&o, spending, "purposes", "null");
@@ -84,7 +84,7 @@ static const struct json *read_period(struct context *ctx, const struct report_o
 
 	if (json_kind(metrics) != JSON_OBJECT)
 		context_fail(ctx, EXIT_DATA, NO_JOBS);
-	return combine(ctx, NULL, metrics, read_spending(ctx, options));
+	return combine(ctx, nullptr, metrics, read_spending(ctx, options));
 }
 
 static const struct json *read_totals(struct context *ctx, const struct report_options *options)

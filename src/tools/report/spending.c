@@ -10,7 +10,7 @@ struct str spending_filter_json(struct arena *a, const struct spending_filter *f
 	struct buf json = BUF(FILTER_BYTES_MAX);
 	struct json_out o = {.buf = &json};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_optional(&o, "from", str_c(filter->from));
 	json_put_optional(&o, "to", str_c(filter->to));
 	json_put_optional(&o, "period", str_c(filter->period));

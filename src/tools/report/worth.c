@@ -111,7 +111,7 @@ static const struct json *find_profile(const struct json *list, struct str profi
 	for (size_t i = 0; i < json_size(list); i++)
 		if (str_eq(member_str(json_item(list, i), "profile"), profile))
 			return json_item(list, i);
-	return NULL;
+	return nullptr;
 }
 
 static void put_judged(struct terminal *term, const struct json *judged)

@@ -130,7 +130,7 @@ static void put_request(struct terminal *term, const struct json *record)
 
 	if (json_kind(request) != JSON_OBJECT)
 		return;
-	terminal_fill(term, NULL, "\n*TASK*\n");
+	terminal_fill(term, nullptr, "\n*TASK*\n");
 	terminal_block(term, member_str(input, "task"));
 	for (size_t i = 0; i < json_size(json_get(input, "variables")); i++) {
 		const struct json *variable = json_item(json_get(input, "variables"), i);
@@ -182,7 +182,7 @@ static void put_calls(struct terminal *term, const struct json *record, const st
 
 	if (json_size(calls))
 		terminal_fill(
-			term, NULL,
+			term, nullptr,
 			"\n*CALLS*\n"
 			"  Role       Tokens in  Cached     Out       Cost  Latency  Model\n");
 	for (size_t i = 0; i < json_size(timeline); i++)
@@ -202,7 +202,7 @@ static void put_calls(struct terminal *term, const struct json *record, const st
 static void put_events(struct terminal *term, const struct json *events)
 {
 	if (json_size(events))
-		terminal_fill(term, NULL, "\n*EVENTS*\n");
+		terminal_fill(term, nullptr, "\n*EVENTS*\n");
 	for (size_t i = 0; i < json_size(events); i++) {
 		const struct json *event = json_item(events, i);
 

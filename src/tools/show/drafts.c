@@ -78,7 +78,7 @@ static struct str field_of(const struct json *draft, const char *name)
 	if (json_kind(range) != JSON_ARRAY || json_size(range) != 2 ||
 	    json_kind(json_item(range, 0)) != JSON_INT ||
 	    json_kind(json_item(range, 1)) != JSON_INT)
-		return str_c(NULL);
+		return str_c(nullptr);
 	return str_sub(member_str(draft, "text"), (size_t)json_int(json_item(range, 0)),
 		       (size_t)json_int(json_item(range, 1)));
 }
@@ -89,8 +89,8 @@ const struct json_node *show_value_of(const struct page *p, const struct json *v
 	const struct str text = member_str(version, "text");
 
 	if (!text.p || json_kind(fields) != JSON_OBJECT || json_size(fields))
-		return NULL;
-	return answer_of_json(p->a, NULL, text).field->node;
+		return nullptr;
+	return answer_of_json(p->a, nullptr, text).field->node;
 }
 
 struct str show_quote(const struct page *p, const struct json *draft, const struct json *place,
@@ -166,7 +166,7 @@ static void put_fixed_fields(const struct page *p, bool is_subject)
 void show_draft_with_fixed_fields(const struct page *p, const struct json *draft)
 {
 	put_fixed_fields(p, true);
-	show_version(p, NULL, draft);
+	show_version(p, nullptr, draft);
 	put_fixed_fields(p, false);
 }
 
@@ -175,5 +175,5 @@ const struct json *show_draft_of(const struct page *p, const struct json *row, c
 	const struct json *drafts = json_get(p->record, "drafts");
 	const int64_t no = member_int(row, key);
 
-	return no >= 0 && (size_t)no < json_size(drafts) ? json_item(drafts, (size_t)no) : NULL;
+	return no >= 0 && (size_t)no < json_size(drafts) ? json_item(drafts, (size_t)no) : nullptr;
 }

@@ -60,7 +60,7 @@ void show_figures(const struct page *p)
 	struct terminal *term = p->term;
 
 	if (json_size(figures))
-		terminal_fill(term, NULL, "\n*FIGURES*\n");
+		terminal_fill(term, nullptr, "\n*FIGURES*\n");
 	for (size_t i = 0; i < json_size(figures);) {
 		const struct json *figure = json_item(figures, i);
 

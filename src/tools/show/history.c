@@ -73,7 +73,7 @@ static void put_occurrence(const struct page *p, const struct json *draft, const
 {
 	const struct str body = member_str(draft, "text");
 	const struct draft words = {
-		.text = show_value_of(p, draft) ? answer_of_json(p->a, NULL, body).text : body};
+		.text = show_value_of(p, draft) ? answer_of_json(p->a, nullptr, body).text : body};
 	const int64_t n_bytes = (int64_t)words.text.n;
 	struct passage passage = {0};
 	int no;
@@ -141,7 +141,7 @@ static void put_open_objections(const struct page *p, const struct json *draft,
 		if (!json_size(json_get(issue, "objections")))
 			continue;
 		if (n++ == 0)
-			terminal_fill(p->term, NULL, "\n*OPEN DISPUTES AND QUESTIONS*\n");
+			terminal_fill(p->term, nullptr, "\n*OPEN DISPUTES AND QUESTIONS*\n");
 		terminal_say(p->term, "  {}\n", show_quote(p, draft, issue, "snippet"));
 		terminal_fill(p->term, issue, "[      Issue ({category}): {suggestion}\n]");
 		put_objections(p, draft, issue);
@@ -160,7 +160,7 @@ static void put_inherited_issues(const struct page *p, const struct json *draft,
 		if (!member_bool(issue, "is_inherited") || json_size(json_get(issue, "objections")))
 			continue;
 		if (n++ == 0)
-			terminal_fill(p->term, NULL, "\n*OPEN ISSUES FROM EARLIER CRITIQUES*\n");
+			terminal_fill(p->term, nullptr, "\n*OPEN ISSUES FROM EARLIER CRITIQUES*\n");
 		put_issue(p, draft, issue);
 	}
 }
@@ -378,7 +378,7 @@ static const struct printer step_printers[] = {
 	{"objections", put_questions},	 {"draft", put_draft},
 	{"comparison", put_comparison},	 {"choice", put_choice},
 	{"critique", put_critique},	 {"tool", put_critique},
-	{"call", put_rejected_response}, {NULL, NULL},
+	{"call", put_rejected_response}, {nullptr, nullptr},
 };
 
 static const struct printer action_printers[] = {
@@ -388,7 +388,7 @@ static const struct printer action_printers[] = {
 	{"batch_release", put_batch_release},
 	{"email", put_email_event},
 	{"test_copy", put_test_copy},
-	{NULL, NULL},
+	{nullptr, nullptr},
 };
 
 /* The entries of one step of the loop are printed in the order of @printers. */
@@ -445,12 +445,12 @@ void show_history(const struct page *p)
 	if (!json_size(json_get(p->record, "drafts")) && !json_size(decisions) && !shows_outcome &&
 	    !has_rejected_response(p) && !json_size(json_get(p->record, "refusals")))
 		return;
-	terminal_fill(p->term, NULL, "\n*HISTORY*\n");
+	terminal_fill(p->term, nullptr, "\n*HISTORY*\n");
 	put_earlier_rejection(p);
 	for (size_t i = 0; i < json_size(requested); i++) {
 		const struct json *issue = json_item(requested, i);
 
-		terminal_fill(p->term, NULL, is_note ? "  *Note*: " : "  *Requested change*: ");
+		terminal_fill(p->term, nullptr, is_note ? "  *Note*: " : "  *Requested change*: ");
 		terminal_fill(p->term, issue,
 			      json_kind(issue) == JSON_STRING
 				      ? "{}\n"

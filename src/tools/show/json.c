@@ -8,7 +8,7 @@
 
 /* The members of the record that have versions of the text, or places in them. */
 static const char *const typed_parts[] = {"drafts",	     "critiques", "open_issues", "output",
-					  "withheld_output", "decisions", NULL};
+					  "withheld_output", "decisions", nullptr};
 
 static void put_part(const struct page *p, struct json_out *o, const char *key,
 		     const struct json *part, const struct json_node *draft)
@@ -21,7 +21,7 @@ static void put_part(const struct page *p, struct json_out *o, const char *key,
 	if (json_kind(part) == JSON_ARRAY) {
 		json_open(o, key, '[');
 		for (size_t i = 0; i < json_size(part); i++)
-			put_part(p, o, NULL, json_item(part, i), draft);
+			put_part(p, o, nullptr, json_item(part, i), draft);
 		json_close(o, ']');
 		return;
 	}
@@ -50,7 +50,7 @@ void show_json(const struct page *p)
 	const struct json *part;
 	struct str name;
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	for (size_t i = 0; json_member(p->record, i, &name, &part); i++) {
 		if (str_among(name, typed_parts) >= 0) {
 			put_part(p, &o, name.p, part, show_value_of(p, final));

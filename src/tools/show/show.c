@@ -79,5 +79,5 @@ const char *show_print(const struct job_history *history, enum show_format forma
 	}
 	arena_free(page.a);
 	return n_match > 1 ? "there are several matches; to see one, run the command in its row"
-			   : NULL;
+			   : nullptr;
 }

@@ -104,7 +104,7 @@ static const struct json *last_error(const struct page *p)
 {
 	const struct json *error = json_get(json_get(p->record, "outcome"), "last_error");
 
-	return json_kind(error) == JSON_OBJECT ? error : NULL;
+	return json_kind(error) == JSON_OBJECT ? error : nullptr;
 }
 
 void show_stakes_cause(const struct page *p, const char *key, struct str stored)
@@ -173,7 +173,7 @@ bool show_has_ended(const struct page *p)
 /* A job can be canceled or withdrawn in any state, which then no longer explains anything. */
 static bool is_withdrawn(const struct page *p)
 {
-	return member_str(json_get(p->record, "status"), "withdrawal_reason").p != NULL;
+	return member_str(json_get(p->record, "status"), "withdrawal_reason").p != nullptr;
 }
 
 bool show_status_has_outcome(const struct page *p)
@@ -337,5 +337,5 @@ void show_output(const struct page *p)
 	if (json_get(version, "draft_no"))
 		show_draft_with_fixed_fields(p, version);
 	else
-		show_version(p, NULL, version);
+		show_version(p, nullptr, version);
 }

@@ -17,7 +17,7 @@ void calls_begin(FILE *file, struct trial_job *job, const struct call *call, str
 	if (!file)
 		return;
 	buf_init(o.buf, LINE_BYTES_MAX);
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "id", job->id);
 	json_put_int(&o, "call_no", call->no);
 	json_put_str(&o, "role", str_c(role_names[call->role]));
@@ -30,7 +30,7 @@ static void put_ending(struct json_out *o, const struct loop_input *ending)
 	const struct http_response *http = ending ? &ending->http : &(struct http_response){0};
 
 	json_put_str(o, "class",
-		     str_c(ending ? response_class_names[ending->response.class] : NULL));
+		     str_c(ending ? response_class_names[ending->response.class] : nullptr));
 	if (http->status)
 		json_put_int(o, "http_status", http->status);
 	else
@@ -47,7 +47,7 @@ void calls_end(FILE *file, struct trial_job *job, const struct loop_input *endin
 	put_ending(&o, ending);
 	json_close(&o, '}');
 	if (!ferror(file) && (fprintf(file, "%s\n", o.buf->p) < 0 || fflush(file) != 0))
-		terminal_error(NULL, 0, "--calls: the file is incomplete", strerror(errno));
+		terminal_error(nullptr, 0, "--calls: the file is incomplete", strerror(errno));
 	buf_release(o.buf);
 }
 

@@ -55,7 +55,7 @@ void try_keep_copy(struct arena *a, struct trial_job *job, const struct history 
 
 	job->email = arena_alloc(a, sizeof(*job->email));
 	if (!email_compose(a, h->profile, h->job, &output, job->email, &err)) {
-		job->email = NULL;
+		job->email = nullptr;
 		terminal_say(&job->text, "  No email can be built: {}\n\n", str_c(err.text));
 	}
 }
@@ -84,6 +84,6 @@ int try_send_copies(struct context *ctx, const struct trial_job *jobs, int64_t n
 	terminal_print(&term);
 	if (status == ST_OK)
 		return EXIT_DONE;
-	terminal_error(NULL, 0, "draftmill try: --send-to", ctx->err.text);
+	terminal_error(nullptr, 0, "draftmill try: --send-to", ctx->err.text);
 	return exit_status_of(status);
 }

@@ -37,7 +37,7 @@ static void reject(struct reader *r, int64_t row_no, const char *error, const st
 	if (r->input.n_invalid < NON_JOBS_PRINTED_MAX || r->options->is_verbose)
 		terminal_error(input_name(r), row_no, error, why->text);
 	else if (r->input.n_invalid == NON_JOBS_PRINTED_MAX)
-		terminal_error(NULL, 0, input_name(r),
+		terminal_error(nullptr, 0, input_name(r),
 			       "more rows are invalid; --verbose lists them all");
 	r->input.n_invalid++;
 }
@@ -49,7 +49,7 @@ static void name_ignored(struct reader *r, const struct job *job)
 	for (int i = 0; i < job->n_ignored; i++)
 		buf_printf(&names, "%s%.*s", i ? ", " : "", STR_ARG(job->ignored[i]));
 	buf_puts(&names, " (not declared in the profile)");
-	terminal_error(NULL, 0, "ignored columns", names.p);
+	terminal_error(nullptr, 0, "ignored columns", names.p);
 	buf_release(&names);
 	r->has_named_ignored = true;
 }
@@ -114,7 +114,7 @@ static struct str title_of(struct arena *a, const struct job_line *line, int64_t
 
 static struct size_group *add_to_estimate(struct reader *r, const struct job_line *line)
 {
-	return standard_is_used(&line->job) ? NULL
+	return standard_is_used(&line->job) ? nullptr
 					    : estimate_add(r->ctx->a, &r->input.groups, line);
 }
 
@@ -286,7 +286,7 @@ static void check_formats(struct reader *r, const struct jobfile *file, bool has
 		return;
 	if (has_all_rows)
 		context_fail_with(r->ctx, EXIT_DATA, &why);
-	terminal_error(NULL, 0, "warning", why.text);
+	terminal_error(nullptr, 0, "warning", why.text);
 }
 
 static void read_input(struct reader *r)
@@ -298,10 +298,10 @@ static void read_input(struct reader *r)
 		&(struct jobfile_options){.path = &r->options->path,
 					  .n_path = 1,
 					  .format = r->options->format,
-					  .profile = r->source->mapping ? NULL : r->source->profile,
+					  .profile = r->source->mapping ? nullptr : r->source->profile,
 					  .profiles = r->ctx->profiles,
 					  .defaults = defaults_of(r),
-					  .is_unbound = r->source->mapping != NULL,
+					  .is_unbound = r->source->mapping != nullptr,
 					  .is_endless = !adds_all});
 	struct jobfile_line line;
 	enum jobfile_result got = JOBFILE_JOB;
@@ -310,7 +310,7 @@ static void read_input(struct reader *r)
 		const bool is_full = !adds_all && r->input.n_job >= r->options->n_first;
 
 		if ((is_full && !counts_rest) ||
-		    (got = jobfile_next(file, NULL, &line)) == JOBFILE_END)
+		    (got = jobfile_next(file, nullptr, &line)) == JOBFILE_END)
 			break;
 		if (got == JOBFILE_HIDDEN)
 			continue;
@@ -327,7 +327,7 @@ static void read_input(struct reader *r)
 		} else if (got == JOBFILE_JOB || got == JOBFILE_BAD_JOB) {
 			add_row(r, &line);
 		} else if (got == JOBFILE_NOTE) {
-			terminal_error(NULL, 0, name, line.why.text);
+			terminal_error(nullptr, 0, name, line.why.text);
 		} else if (got == JOBFILE_IO_ERROR) {
 			context_fail(r->ctx, EXIT_CONFIG, "%s: %s", name, line.why.text);
 		} else {

@@ -373,7 +373,7 @@ static void put_headline(struct trial_job *job, const struct step_rows *last, in
 void try_put_outcome(struct trial_job *job, const struct step_rows *last, const struct history *h)
 {
 	const struct outcome_row *o = last->outcome;
-	const struct draft *draft = o->draft_no == ROW_NULL ? NULL : &h->draft[o->draft_no];
+	const struct draft *draft = o->draft_no == ROW_NULL ? nullptr : &h->draft[o->draft_no];
 	struct page page = {
 		.term = &job->text, .history = h, .label_columns = label_columns(h->profile)};
 

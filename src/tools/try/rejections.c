@@ -67,7 +67,7 @@ static struct str size_hint(struct arena *a, const struct call *call,
 			"the server counted only %lld tokens for a prompt of %lld bytes, "
 			"so it may have cut the prompt; check its context window",
 			(long long)usage->in, (long long)call->prompt_bytes);
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 /* Given a schema, LM Studio returns the whole answer of some models as reasoning. A response that
@@ -79,7 +79,7 @@ static struct str reasoning_hint(struct arena *a, const struct trial_job *job,
 
 	if (!job->has_schema || !response->has_only_reasoning ||
 	    response->class != RESPONSE_complete)
-		return str_c(NULL);
+		return str_c(nullptr);
 	return arena_printf(a,
 			    "with a JSON schema, some servers return the answer as reasoning; set "
 			    "models.%.*s.schema_mode: none",
@@ -96,7 +96,7 @@ void try_keep_response(struct arena *a, struct trial_job *job, const struct resp
 	if (!job->hint.p)
 		job->hint = size_hint(a, &job->call, response);
 	if (!body.p)
-		job->response = str_c(text.n ? "(it quotes the key)" : NULL);
+		job->response = str_c(text.n ? "(it quotes the key)" : nullptr);
 	else if (text.n)
 		job->response = start_of(a, text, TEXT_BYTES_MAX);
 	else /* the body shows what came instead of a text */
@@ -108,7 +108,7 @@ static struct str schema_hint(struct arena *a, const struct model *model, bool h
 	const bool has_json_mode = model->api->schema_modes & 1 << SCHEMA_MODE_JSON_OBJECT;
 
 	if (model->schema_mode == SCHEMA_MODE_NONE)
-		return str_c(NULL);
+		return str_c(nullptr);
 	if (model->schema_mode == SCHEMA_MODE_JSON_OBJECT)
 		return arena_printf(a,
 				    "json_object does not enforce the format; try setting "
@@ -131,7 +131,7 @@ void try_add_rejection(struct arena *a, struct trial_job *job, const struct loop
 					  ? arena_str(a, out->model->id)
 					  : arena_printf(a, "%s (%.*s)", role_names[out->role],
 							 STR_ARG(out->model->id));
-	struct rejected_response **end = &job->rejected, *last = NULL;
+	struct rejected_response **end = &job->rejected, *last = nullptr;
 
 	for (; *end; end = &last->next)
 		last = *end;

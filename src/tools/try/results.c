@@ -24,7 +24,7 @@ bool results_open(struct results *results, const char *path)
 		results->file = fopen(path, "we");
 	if (results->file && suffix && strcasecmp(suffix, ".csv") == 0)
 		results->export = export_new(EXPORT_CSV);
-	return results->file != NULL;
+	return results->file != nullptr;
 }
 
 /* The file is truncated at the first result, so a run that fails early leaves it intact. */
@@ -34,7 +34,7 @@ static bool write_event(FILE *file, struct str event)
 		(void)!ftruncate(fileno(file), 0);
 	if (fprintf(file, "%.*s\n", STR_ARG(event)) >= 0 && fflush(file) == 0)
 		return true;
-	terminal_error(NULL, 0, "--out: the output is incomplete", strerror(errno));
+	terminal_error(nullptr, 0, "--out: the output is incomplete", strerror(errno));
 	return false;
 }
 
@@ -47,7 +47,7 @@ static struct str format_row(struct arena *a, const struct step_rows *rows, cons
 	int n;
 	const struct str *name = profile_output_parts(h->profile, &n);
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "id", h->job->id);
 	answer_put(&o, "text", "fields", output);
 	if (!output->n_field) { /* the file has the profile's columns even if no job passes */
@@ -71,7 +71,7 @@ struct str results_format(struct arena *a, const struct results *results,
 	for (int i = 0; results->file && i < last->n_event; i++)
 		if (str_is(last->event[i].kind, "outcome"))
 			return arena_str(a, last->event[i].payload);
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 /* The whole file is rewritten, because a row may add a column. */
@@ -88,7 +88,7 @@ bool results_save(struct results *results, bool is_last)
 	(void)!ftruncate(fileno(results->file), 0);
 	if (export_write(results->export, results->file, &err) == ST_OK)
 		return true;
-	terminal_error(NULL, 0, "--out", err.text);
+	terminal_error(nullptr, 0, "--out", err.text);
 	return false;
 }
 
@@ -98,7 +98,7 @@ bool results_add(struct results *results, const struct profile *profile, struct 
 		return true;
 	if (!results->export)
 		return write_event(results->file, result);
-	export_add(results->export, result, profile->schema ? profile->schema->json : str_c(NULL));
+	export_add(results->export, result, profile->schema ? profile->schema->json : str_c(nullptr));
 	results->has_unsaved_rows = true;
 	return true;
 }

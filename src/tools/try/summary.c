@@ -52,7 +52,7 @@ static void put_schema_notes(struct arena *a, struct terminal *term, const struc
 
 static void put_dry_run_notes(struct terminal *term, const struct trial_input *input)
 {
-	const int64_t micro_usd = estimate_total(input->groups, NULL, false);
+	const int64_t micro_usd = estimate_total(input->groups, nullptr, false);
 
 	if (input->dry_run.n_printed < input->n_job)
 		terminal_printf(term, "Jobs shown: %lld. To see more, use --first N.\n",
@@ -61,7 +61,7 @@ static void put_dry_run_notes(struct terminal *term, const struct trial_input *i
 	if (micro_usd)
 		terminal_printf(term, "Cost: probably %s\n  Estimated " ESTIMATE_BASIS ".\n",
 				usd_format(micro_usd).text,
-				(long long)estimate_assumed_tokens(input->groups, NULL),
+				(long long)estimate_assumed_tokens(input->groups, nullptr),
 				ESTIMATE_FIXED_ONE_IN);
 }
 

@@ -108,7 +108,7 @@ static void stepped(void *owner, int64_t i, const struct step_rows *rows,
 	trial->spent_micro_usd += out->cost_micro_usd;
 	add_to_rates(trial, job, rows, h);
 	if (input_read(rows->step.input) == INPUT_responded)
-		job->failure = job->error_body = str_c(NULL);
+		job->failure = job->error_body = str_c(nullptr);
 	if (rows->step.rejected.p)
 		try_add_rejection(trial->ctx->a, job, out);
 	if (trial->options->is_verbose && out->step_no == 0)
@@ -129,7 +129,7 @@ static void stepped(void *owner, int64_t i, const struct step_rows *rows,
 	job->has_ended = true;
 	trial->n_ended++;
 	trial->n_standard_ended += job->is_standard;
-	trial->n_passed += rows->output != NULL;
+	trial->n_passed += rows->output != nullptr;
 	trial->n_high_stakes += is_high_stakes;
 	trial->ended_micro_usd += rows->outcome->cost_micro_usd;
 	trial->is_self_critiqued |= rows->outcome->self_critiqued;
@@ -188,7 +188,7 @@ int try_run_jobs(struct trial *trial)
 		&(struct driver_options){.n_job = trial->n_job, .hooks = &hooks, .owner = &p});
 
 	for (int64_t i = 0; i < p.n_started; i++)
-		calls_end(trial->calls, &trial->job[i], NULL);
+		calls_end(trial->calls, &trial->job[i], nullptr);
 
 	/* After an error or a signal, finished jobs may be waiting behind an unfinished one. */
 	p.is_over = true;

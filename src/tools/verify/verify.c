@@ -34,7 +34,7 @@ const struct json *verify_trail(struct context *ctx, struct verify_scope scope,
 	context_check(ctx, verify_run(context_connect(ctx), &scope, &result, &ctx->err));
 	cluster_close(scope.cluster);
 	pg_free(ctx->pg); /* ends the snapshot, which must not wait for a pager */
-	ctx->pg = NULL;
+	ctx->pg = nullptr;
 	return context_keep(ctx, result);
 }
 
@@ -47,7 +47,7 @@ const char *verify_why_empty(const struct json *result)
 	if (member_int(json_get(result, "results"), "n_events") == 0)
 		return "nothing was compared: the results of these jobs are not on the "
 		       "topic yet, or have expired; try later, or omit --results";
-	return NULL;
+	return nullptr;
 }
 
 void verify_put_errors(const struct json *result, struct terminal *term)

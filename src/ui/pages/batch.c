@@ -39,7 +39,7 @@ static void put_next(struct ui_request *req, const char *name, const struct json
 	const bool is_sampled =
 		member_bool(check, "is_complete") && !member_bool(check, "is_exact");
 	const struct json *undrawn =
-		is_sampled ? request_query(req, SQL(read_beyond), name, "0") : NULL;
+		is_sampled ? request_query(req, SQL(read_beyond), name, "0") : nullptr;
 	const struct step {
 		const char *name;
 		bool applies;
@@ -76,8 +76,8 @@ static void put_texts(struct ui_request *req, const struct json *texts)
 {
 	json_open(&req->data, "texts", '[');
 	for (size_t i = 0; i < json_size(texts); i++) {
-		json_open(&req->data, NULL, '{');
-		json_put_members(&req->data, json_item(texts, i), (const char *const[]){NULL});
+		json_open(&req->data, nullptr, '{');
+		json_put_members(&req->data, json_item(texts, i), (const char *const[]){nullptr});
 		job_view_put_heading(req, json_item(texts, i));
 		json_close(&req->data, '}');
 	}
@@ -114,11 +114,11 @@ static void put_batch(struct ui_request *req, const char *name, const struct jso
 	put_outcomes(req, name, batch);
 	put_next(req, name, batch);
 	put_texts(req, request_query(req, SQL(ui_batch_texts), name));
-	request_put_profiles(req, member_str(batch, "profile").p, NULL);
+	request_put_profiles(req, member_str(batch, "profile").p, nullptr);
 	json_put_bool(&req->data, "has_outputs",
 		      request_query(req, SQL(rerun_source_of_batch), name));
 	request_put(req, "takes_no_file", new_batch_refusal(req, name, batch));
-	json_put_bool(&req->data, "is_of_topic", new_batch_refusal(req, name, NULL));
+	json_put_bool(&req->data, "is_of_topic", new_batch_refusal(req, name, nullptr));
 	new_batch_put_corrections(req, name);
 	new_batch_put_result(req, name);
 }
@@ -133,13 +133,13 @@ static void put_pairs(struct ui_request *req, const struct json *list)
 	for (size_t i = 0; i < json_size(pairs); i++) {
 		const struct json *sides = json_get(json_item(pairs, i), "sides");
 
-		json_open(&req->data, NULL, '{');
+		json_open(&req->data, nullptr, '{');
 		request_put_json(req, "pair", json_item(pairs, i));
 		json_open(&req->data, "quoted_sides", '[');
 		for (size_t k = 0; k < json_size(sides); k++) {
 			const struct json *side = json_item(sides, k);
 
-			json_open(&req->data, NULL, '{');
+			json_open(&req->data, nullptr, '{');
 			request_put_json(req, "result", side);
 			json_put_str(&req->data, "text_lang", member_str(side, "language"));
 			if (member_str(side, "body").n)
@@ -171,7 +171,7 @@ static void put_comparison(struct ui_request *req, const char *name)
 
 static void not_found(struct ui_request *req)
 {
-	request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such batch.", NULL));
+	request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such batch.", nullptr));
 }
 
 static void show(struct ui_request *req, int status, const char *refusal)
@@ -196,7 +196,7 @@ static void show(struct ui_request *req, int status, const char *refusal)
 
 static void batch_get(struct ui_request *req)
 {
-	show(req, HTTP_OK, NULL);
+	show(req, HTTP_OK, nullptr);
 }
 
 /* ---- actions ---- */
@@ -261,7 +261,7 @@ static void budget_post(struct ui_request *req)
 		       (struct batch_change){.budget_micro_usd = arena_int(req->a, micro_usd).p});
 	else
 		show(req, HTTP_BAD_REQUEST,
-		     tr(req, "Enter the budget in US dollars, such as 40 or 12.50.", NULL));
+		     tr(req, "Enter the budget in US dollars, such as 40 or 12.50.", nullptr));
 }
 
 static void abandon_post(struct ui_request *req)
@@ -276,7 +276,7 @@ static void abandon_post(struct ui_request *req)
 			    req->reviewer, request_number(req, "n_missing", INT64_MAX));
 
 	if (!result && !refusal)
-		refusal = tr(req, "More jobs are missing now. Nothing was changed.", NULL);
+		refusal = tr(req, "More jobs are missing now. Nothing was changed.", nullptr);
 	conclude(req, target, refusal);
 }
 
@@ -285,7 +285,7 @@ static void retry_post(struct ui_request *req)
 	const struct json *target = find_target(req);
 
 	if (target)
-		conclude(req, target, email_retry(req, request_batch(req, "name"), NULL));
+		conclude(req, target, email_retry(req, request_batch(req, "name"), nullptr));
 }
 
 /* Shows what a release would send. Returns false, without responding, unless the batch is held. */
@@ -304,14 +304,14 @@ static bool show_release(struct ui_request *req, int status, const char *refusal
 		request_fail(req, &ctx->err);
 	request_put(req, "refusal", refusal);
 	request_put_json(req, "this", batch);
-	request_put_json(req, "check", request_query(req, SQL(ui_batch_spot_check), name, NULL));
+	request_put_json(req, "check", request_query(req, SQL(ui_batch_spot_check), name, nullptr));
 	request_put_json(req, "ages", preview.ages);
 	json_put_bool(&req->data, "are_alike",
 		      member_int(preview.ages, "oldest_days") ==
 			      member_int(preview.ages, "newest_days"));
 	request_put_json(req, "past", preview.past_dates);
 	request_put_json(req, "outlook", preview.outlook);
-	request_page(req, status, "release", tr(req, "Release the batch", NULL));
+	request_page(req, status, "release", tr(req, "Release the batch", nullptr));
 	return true;
 }
 
@@ -321,14 +321,14 @@ static void release_get(struct ui_request *req)
 
 	if (!name)
 		not_found(req);
-	else if (!show_release(req, HTTP_OK, NULL))
+	else if (!show_release(req, HTTP_OK, nullptr))
 		request_redirect(req, request_link(req, "/batch", "name", name));
 }
 
 static void release_post(struct ui_request *req)
 {
 	static const char *const about_topic[] = {"no_worker", "topic_unread", "topic_unreachable",
-						  NULL};
+						  nullptr};
 	const struct json *target = find_target(req);
 	const char *n_revisions = request_number(req, "n_revisions", INT64_MAX);
 	const struct release_options options = {

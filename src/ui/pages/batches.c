@@ -10,7 +10,7 @@ static void batches_get(struct ui_request *req)
 	request_put_json(
 		req, "list",
 		request_query(req, SQL(ui_batches), tab ? tab : "all", request_field(req, "from")));
-	request_page(req, HTTP_OK, "batches", tr(req, "Batches", NULL));
+	request_page(req, HTTP_OK, "batches", tr(req, "Batches", nullptr));
 }
 
 const struct page batches_page = {

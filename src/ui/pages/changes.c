@@ -15,7 +15,7 @@ static void changes_get(struct ui_request *req)
 	const struct json *jobs = json_get(list, "jobs");
 
 	if (!list) {
-		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such batch.", NULL));
+		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such batch.", nullptr));
 		return;
 	}
 	request_put(req, "from", from);
@@ -24,7 +24,7 @@ static void changes_get(struct ui_request *req)
 	for (size_t i = 0; i < json_size(jobs); i++) {
 		const struct json *job = json_item(jobs, i);
 
-		json_open(&req->data, NULL, '{');
+		json_open(&req->data, nullptr, '{');
 		request_put_json(req, "job", job);
 		json_put_str(&req->data, "text_lang", member_str(job, "language"));
 		passages_put_changes(req, "changes", job_view_format_of(job),
@@ -32,7 +32,7 @@ static void changes_get(struct ui_request *req)
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');
-	request_page(req, HTTP_OK, "changes", tr(req, "Changed drafts", NULL));
+	request_page(req, HTTP_OK, "changes", tr(req, "Changed drafts", nullptr));
 }
 
 const struct page changes_page = {

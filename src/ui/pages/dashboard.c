@@ -9,7 +9,7 @@ static void dashboard_get(struct ui_request *req)
 	const char *period = request_field(req, "period");
 
 	request_put_json(req, "dashboard", request_query(req, SQL(ui_dashboard), period));
-	request_page(req, HTTP_OK, "dashboard", tr(req, "Dashboard", NULL));
+	request_page(req, HTTP_OK, "dashboard", tr(req, "Dashboard", nullptr));
 }
 
 static void home_get(struct ui_request *req)

@@ -18,7 +18,7 @@
 /* `frame-src` also keeps the frame from navigating to another site. */
 static const struct http_pair page_headers[] = {
 	{"Content-Security-Policy", PAGE_POLICY "; frame-src 'self'"},
-	{.name = NULL},
+	{.name = nullptr},
 };
 
 static const struct http_pair frame_headers[] = {
@@ -26,7 +26,7 @@ static const struct http_pair frame_headers[] = {
 	 "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src https: data:; "
 	 "form-action 'none'; base-uri 'none'; frame-ancestors 'self'"},
 	{"Referrer-Policy", "no-referrer"},
-	{.name = NULL},
+	{.name = nullptr},
 };
 
 /* A link may unsubscribe the recipient. The sandbox opens no window, which stops the keyboard. This
@@ -56,7 +56,7 @@ static bool compose(struct ui_request *req, struct job_view *view, struct email 
 	struct err err;
 
 	if (!is_loaded || !has_email(view)) {
-		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such email.", NULL));
+		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such email.", nullptr));
 		return false;
 	}
 	const struct answer output = output_render(req->a, view->profile, &view->job, &view->text);
@@ -65,7 +65,7 @@ static bool compose(struct ui_request *req, struct job_view *view, struct email 
 		return true;
 	request_error_page(
 		req, HTTP_CONFLICT,
-		tr(req, "No email can be built for this job: {reason}", "reason", err.text, NULL));
+		tr(req, "No email can be built for this job: {reason}", "reason", err.text, nullptr));
 	return false;
 }
 
@@ -74,14 +74,14 @@ static void put_addresses(struct ui_request *req, const char *name, const struct
 {
 	json_open(&req->data, name, '[');
 	for (int i = 0; i < n; i++)
-		json_put_str(&req->data, NULL, address[i]);
+		json_put_str(&req->data, nullptr, address[i]);
 	json_close(&req->data, ']');
 }
 
 /* Returns the field `back` if it is a page that links to a preview, so never another site. */
 static const char *back_link(struct ui_request *req)
 {
-	static const char *const pages[] = {"/review/", "/sample", "/read?", "/job?", NULL};
+	static const char *const pages[] = {"/review/", "/sample", "/read?", "/job?", nullptr};
 	const char *back = request_field(req, "back");
 
 	for (const char *const *page = pages; back && *page; page++)
@@ -108,7 +108,7 @@ static void show(struct ui_request *req, int status, const struct job_view *view
 	json_put_str(&req->data, "text", email->text);
 	json_put_str(&req->data, "text_lang", email->language);
 	req->exchange->headers = page_headers;
-	request_page(req, status, "email", tr(req, "Email preview", NULL));
+	request_page(req, status, "email", tr(req, "Email preview", nullptr));
 }
 
 static void preview_get(struct ui_request *req)
@@ -144,28 +144,28 @@ static const char *send_test_copy(struct ui_request *req, const struct job_view 
 	struct err err;
 
 	if (relay->is_forbidden)
-		return tr(req, "A simulated model's outputs are never emailed.", NULL);
+		return tr(req, "A simulated model's outputs are never emailed.", nullptr);
 	if (!relay->url)
 		return tr(req,
 			  "The web UI has no relay. Ask your engineer to set smtp.url, and to "
 			  "restart it.",
-			  NULL);
+			  nullptr);
 	if (!email_wire_address(req->a, address).p)
-		return tr(req, "Enter one email address, such as name@example.com.", NULL);
+		return tr(req, "Enter one email address, such as name@example.com.", nullptr);
 	if (!test_copy_is_allowed(req->a, relay, email->from_address, address))
 		return tr(req,
 			  "Test copies can go only to these domains: {domains}. Your engineer can "
 			  "add yours to smtp.test_domains.",
-			  "domains", test_copy_domains(req->a, relay, email->from_address).p, NULL);
+			  "domains", test_copy_domains(req->a, relay, email->from_address).p, nullptr);
 	if (!request_query(req, SQL(ui_email_record_test_copy), view->job_no,
 			   arena_str(req->a, address).p, req->reviewer))
-		return tr(req, "There is no such email.", NULL);
+		return tr(req, "There is no such email.", nullptr);
 	const bool is_accepted = test_copy_send(relay, email, address, &err) == ST_OK;
 
 	log_info("test_copy", L_STR("operator", req->reviewer), L_STR("job_no", view->job_no),
 		 L_STR("result", is_accepted ? "sent" : "failed"));
-	return is_accepted ? NULL
-			   : tr(req, "The test copy failed: {reason}", "reason", err.text, NULL);
+	return is_accepted ? nullptr
+			   : tr(req, "The test copy failed: {reason}", "reason", err.text, nullptr);
 }
 
 static void test_copy_post(struct ui_request *req)
@@ -193,24 +193,24 @@ const char *email_retry(struct ui_request *req, const char *batch, const char *j
 
 	if (is_unknown && !n_confirmed)
 		return tr(req, "Confirm that an email may be sent twice. Nothing was changed.",
-			  NULL);
+			  nullptr);
 	const struct json *result = request_try(req, &refusal, SQL(send_retry), batch, job_no,
 						is_unknown ? "true" : "false", req->reviewer,
-						is_unknown ? n_confirmed : NULL);
+						is_unknown ? n_confirmed : nullptr);
 	const int64_t n_queued = member_int(result, "n_queued");
 	const int64_t n_blocked = member_int(result, "n_blocked");
 
 	if (!result)
 		return refusal ? refusal
 			       : tr(req, "More emails have become unknown. Nothing was changed.",
-				    NULL);
+				    nullptr);
 	if (n_blocked)
 		return tr(req,
 			  "Queued again: {queued}. Not retried, because they were withdrawn, "
 			  "replaced, erased or canceled, or are past their deadline: {blocked}.",
 			  "queued", format_count(req, n_queued), "blocked",
-			  format_count(req, n_blocked), NULL);
-	return n_queued ? NULL : tr(req, "No email is left to retry.", NULL);
+			  format_count(req, n_blocked), nullptr);
+	return n_queued ? nullptr : tr(req, "No email is left to retry.", nullptr);
 }
 
 const struct page email_page = {

@@ -29,7 +29,7 @@ static bool succeeds(struct ui_request *req, enum status status, const struct er
 
 static void respond_not_found(struct ui_request *req)
 {
-	request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such job.", NULL));
+	request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such job.", nullptr));
 }
 
 /* Adds the data of editor.html and editing.html. */
@@ -38,7 +38,7 @@ static void put_editor(struct ui_request *req, const char *job_no, const struct 
 	request_put(req, "edit_path", "/job/edit");
 	request_put(req, "check_path", "/job/check");
 	request_put(req, "here", request_link(req, "/job", "no", job_no));
-	json_put_bool(&req->data, "editing", typed != NULL);
+	json_put_bool(&req->data, "editing", typed != nullptr);
 	json_put_bool(&req->data, "is_held", true);
 }
 
@@ -79,7 +79,7 @@ static enum text_form put_output(struct ui_request *req, const char *job_no,
 	request_put(req, "stakes_cause", stakes_cause(req, &view));
 	email_put_preview_link(req, &view, request_link(req, "/job", "no", job_no));
 	job_view_put_request(req, &view);
-	job_view_put_output(req, &view, stored, timeline, NULL, typed);
+	job_view_put_output(req, &view, stored, timeline, nullptr, typed);
 	json_put_bool(&req->data, "has_tools", view.profile->n_tool > 0);
 	return passages_form_of(view.profile);
 }
@@ -97,7 +97,7 @@ static void put_unfinished_variables(struct ui_request *req, const struct json *
 			member_bool(one, "private"), member_str(one, "formula")};
 	}
 	if (n)
-		job_view_put_variables(req, NULL, shown, n);
+		job_view_put_variables(req, nullptr, shown, n);
 }
 
 static void put_doubts(struct ui_request *req, const char *job_no, const struct json *record)
@@ -124,7 +124,7 @@ static void put_entry(struct ui_request *req, enum text_form format, const struc
 	const struct str stop_reason = member_str(entry, "stop_reason");
 	const struct json *marks = json_get(entry, "marks");
 
-	json_open(&req->data, NULL, '{');
+	json_open(&req->data, nullptr, '{');
 	request_put_json(req, "entry", entry);
 	job_bodies_put(req, bodies, entry);
 	json_put_bool(&req->data, "has_marks", json_size(marks) > 0);
@@ -145,8 +145,8 @@ static struct str record_text(struct ui_request *req, const struct json *record)
 	struct buf text = BUF(PAGE_BYTES_MAX);
 	struct json_out out = {.buf = &text};
 
-	json_open(&out, NULL, '{');
-	json_put_members(&out, record, (const char *[]){"calls", NULL});
+	json_open(&out, nullptr, '{');
+	json_put_members(&out, record, (const char *[]){"calls", nullptr});
 	json_close(&out, '}');
 	return arena_take(req->a, &text);
 }
@@ -165,7 +165,7 @@ static enum status put_history(struct ui_request *req, const char *job_no,
 	if (status != ST_OK)
 		return status;
 	json_put_raw(&req->data, "record", text);
-	json_put_members(&req->data, history->all, (const char *[]){"record", "timeline", NULL});
+	json_put_members(&req->data, history->all, (const char *[]){"record", "timeline", nullptr});
 	request_put_json(req, "page", page);
 	if (json_kind(email) == JSON_OBJECT)
 		request_put_json(req, "sending",
@@ -193,7 +193,7 @@ static void put_verification(struct ui_request *req, const struct json *verified
 		json_size(errors) ? member_int(json_item(errors, 0), "step_no") : ROW_NULL;
 
 	request_put_json(req, "verified", verified);
-	request_put(req, "failed_step", step_no == ROW_NULL ? NULL : format_count(req, step_no));
+	request_put(req, "failed_step", step_no == ROW_NULL ? nullptr : format_count(req, step_no));
 }
 
 /* A tampered row may keep the record from loading. The page then shows only the errors. */
@@ -225,13 +225,13 @@ void job_show(struct ui_request *req, int http_status, const char *job_no,
 		respond_not_found(req);
 	else
 		request_page(req, http_status, "job",
-			     id ? id : tr(req, "Job {no}", "no", job_no, NULL));
+			     id ? id : tr(req, "Job {no}", "no", job_no, nullptr));
 	job_history_release(&history);
 }
 
 static void job_get(struct ui_request *req)
 {
-	job_show(req, HTTP_OK, request_field(req, "no"), NULL);
+	job_show(req, HTTP_OK, request_field(req, "no"), nullptr);
 }
 
 static void respond_with_record(struct ui_request *req, const struct json *record)
@@ -270,11 +270,11 @@ static void download_get(struct ui_request *req)
 static void file_get(struct ui_request *req)
 {
 	const char *job_no = request_number(req, "no", INT64_MAX);
-	const struct json *output = job_no ? request_query(req, SQL(export_file), job_no) : NULL;
+	const struct json *output = job_no ? request_query(req, SQL(export_file), job_no) : nullptr;
 
 	if (!output) {
 		request_error_page(req, HTTP_NOT_FOUND,
-				   tr(req, "This job has no output to download.", NULL));
+				   tr(req, "This job has no output to download.", nullptr));
 		return;
 	}
 	const struct output_file file =
@@ -290,15 +290,15 @@ static void file_get(struct ui_request *req)
 static void withdraw_post(struct ui_request *req)
 {
 	const char *job_no = request_number(req, "no", INT64_MAX);
-	const char *note = request_field(req, "note"), *refusal = NULL;
-	struct str found = {NULL, 0};
+	const char *note = request_field(req, "note"), *refusal = nullptr;
+	struct str found = {nullptr, 0};
 
 	if (!job_no) {
 		request_bad_form(req);
 		return;
 	}
 	if (!str_trim(str_c(note)).n) {
-		refusal = tr(req, "Give a reason for the withdrawal. Nothing was changed.", NULL);
+		refusal = tr(req, "Give a reason for the withdrawal. Nothing was changed.", nullptr);
 	} else {
 		const struct json *result = request_try(req, &refusal, SQL(withdraw_output), job_no,
 							req->reviewer, note);
@@ -312,7 +312,7 @@ static void withdraw_post(struct ui_request *req)
 	request_put(req, "notice",
 		    found.p ? translate_name(req, "not_withdrawn", found.p) : refusal);
 	request_put_typed(req);
-	job_show(req, found.p ? HTTP_CONFLICT : HTTP_BAD_REQUEST, job_no, NULL);
+	job_show(req, found.p ? HTTP_CONFLICT : HTTP_BAD_REQUEST, job_no, nullptr);
 }
 
 static void retry_post(struct ui_request *req)
@@ -323,11 +323,11 @@ static void retry_post(struct ui_request *req)
 		request_bad_form(req);
 		return;
 	}
-	const char *refusal = email_retry(req, NULL, job_no);
+	const char *refusal = email_retry(req, nullptr, job_no);
 
 	request_put(req, "notice", refusal);
 	if (refusal)
-		job_show(req, HTTP_CONFLICT, job_no, NULL);
+		job_show(req, HTTP_CONFLICT, job_no, nullptr);
 	else
 		request_redirect(req, request_link(req, "/job", "no", job_no));
 }

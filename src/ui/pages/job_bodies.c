@@ -24,9 +24,9 @@ static void write_lines(struct buf *out, struct str body)
 	struct arena *a = arena_new();
 	struct json_out o = {.buf = out};
 
-	json_open(&o, NULL, '[');
+	json_open(&o, nullptr, '[');
 	for (const struct outline_line *line = json_outline(a, body); line; line = line->next) {
-		json_open(&o, NULL, '{');
+		json_open(&o, nullptr, '{');
 		json_put_str(&o, "indent", arena_printf(a, "%*s", line->indent, ""));
 		json_put_str(&o, "label", line->label);
 		json_put_str(&o, "block", line->block);
@@ -52,7 +52,7 @@ static void put_body(struct ui_request *req, struct job_bodies *bodies, const st
 	const bool fits =
 		!lines.full && !escaped.full && bodies->n_bytes + escaped.n <= SHOWN_BYTES_MAX;
 
-	json_open(&req->data, NULL, '{');
+	json_open(&req->data, nullptr, '{');
 	request_put(req, "part", key);
 	json_put_str(&req->data, "earlier_at", member_str(row, "at"));
 	json_put_bool(&req->data, "is_empty", body.n == 0);

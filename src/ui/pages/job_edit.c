@@ -19,7 +19,7 @@ static bool load_held(struct ui_request *req, bool lock, struct job_view *view,
 
 	if (req->failed)
 		return false;
-	if (pending_text_read(req->a, req->pg, NULL, view->job_no, lock, pending, &err) != ST_OK) {
+	if (pending_text_read(req->a, req->pg, nullptr, view->job_no, lock, pending, &err) != ST_OK) {
 		request_fail(req, &err);
 		return false;
 	}
@@ -45,14 +45,14 @@ static const char *why_not_held(struct ui_request *req, const struct job_view *v
 	const struct json *why = request_query(req, SQL(ui_job_not_held), view->job_no);
 
 	return tr(req, translate_name(req, "not_held", why ? member_str(why, "code").p : "other"),
-		  "who", member_str(why, "who").p, NULL);
+		  "who", member_str(why, "who").p, nullptr);
 }
 
 const char *job_edit_obstacle(struct ui_request *req, struct job_view *view)
 {
 	struct pending_text pending;
 
-	return load_held(req, false, view, &pending) ? NULL : why_not_held(req, view);
+	return load_held(req, false, view, &pending) ? nullptr : why_not_held(req, view);
 }
 
 void job_check_post(struct ui_request *req)
@@ -95,14 +95,14 @@ static const char *store(struct ui_request *req, struct job_view *view, const st
 	struct err err;
 
 	if (!load_held(req, true, view, &pending))
-		return NULL;
+		return nullptr;
 
 	struct kept *kept = revision_plan_change(req->a, &pending.current, pending.is_held, &change,
 						 pending.login, &why);
 
 	if (!kept) {
 		*refusal = translate_name(req, "refusals", why.reason.p);
-		return NULL;
+		return nullptr;
 	}
 	const int rank = settings_topic_rank(req->ui->setup.settings, pending.row.topic);
 	const enum status status =
@@ -114,7 +114,7 @@ static const char *store(struct ui_request *req, struct job_view *view, const st
 		*refusal = translate_error(req, err.code, err.text);
 	else
 		request_fail(req, &err);
-	return NULL;
+	return nullptr;
 }
 
 /* Returns the revision that the same form has already made, or NULL. */
@@ -128,19 +128,19 @@ static const char *find_saved(struct ui_request *req, const struct job_view *vie
 	return found && job_view_load_revision(req, json_str(found).p, &next) &&
 			       str_eq(answer_body(&next.text), answer_body(&edit->text))
 		       ? next.job_no
-		       : NULL;
+		       : nullptr;
 }
 
 const char *job_edit(struct ui_request *req, job_show_fn *show,
 		     const char *(*also)(struct ui_request *))
 {
 	const bool is_check = proposal_is_check(req);
-	const char *refusal = NULL, *saved = NULL;
+	const char *refusal = nullptr, *saved = nullptr;
 	struct job_view view;
 	struct pending_text pending;
 
 	if (!load_form(req, &view))
-		return NULL;
+		return nullptr;
 
 	const bool was_held = load_held(req, false, &view, &pending);
 	const struct proposal edit = proposal_read(req, &view);
@@ -149,14 +149,14 @@ const char *job_edit(struct ui_request *req, job_show_fn *show,
 		refusal = proposal_refusal(req, &edit);
 	else if (was_held && !is_check && also)
 		refusal = tr(req, "Nothing was saved, because you have not changed the output.",
-			     NULL);
+			     nullptr);
 	else if (was_held && !is_check)
 		return view.job_no;
 	if (was_held && !is_check && !refusal) {
 		run_script(req, SQL(begin));
 		saved = store(req, &view, &edit, &refusal);
 		if (saved && also && (refusal = also(req)))
-			saved = NULL;
+			saved = nullptr;
 		run_script(req, saved ? SQL(commit) : SQL(rollback));
 	}
 	if (refusal || (was_held && is_check)) {
@@ -165,17 +165,17 @@ const char *job_edit(struct ui_request *req, job_show_fn *show,
 		show(req, refusal ? HTTP_UNPROCESSABLE : HTTP_OK, view.job_no, &edit.text);
 	} else if (!saved && !(saved = find_saved(req, &view, &edit))) {
 		request_put(req, "notice",
-			    join_sentences(req, tr(req, "Your edit was not saved.", NULL),
+			    join_sentences(req, tr(req, "Your edit was not saved.", nullptr),
 					   why_not_held(req, &view)));
 		request_put_typed(req);
-		show(req, HTTP_CONFLICT, view.job_no, NULL);
+		show(req, HTTP_CONFLICT, view.job_no, nullptr);
 	}
 	return saved;
 }
 
 void job_edit_post(struct ui_request *req)
 {
-	const char *saved = job_edit(req, job_show, NULL);
+	const char *saved = job_edit(req, job_show, nullptr);
 
 	if (saved)
 		request_redirect(req, request_link(req, "/job", "no", saved));

@@ -14,7 +14,7 @@ enum { SKIPPED_MAX = 1000000000, WORDS_BYTES_MAX = 800 };
 static const char *const filter_names[] = {"q",	     "batch",	 "status", "reason",   "language",
 					   "check",  "category", "passed", "decision", "email",
 					   "text",   "kind",	 "since",  "figure",   "profile",
-					   "critic", "reviewed", NULL};
+					   "critic", "reviewed", nullptr};
 
 struct filter jobs_filter(struct ui_request *req)
 {
@@ -26,7 +26,7 @@ struct filter jobs_filter(struct ui_request *req)
 		req->a, str_cut(text_trim(str_c(request_field(req, "text"))), WORDS_BYTES_MAX));
 	const bool has_words = words.n && request_batch(req, "batch");
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	for (const char *const *name = filter_names; *name; name++) {
 		struct str value = str_c(request_field(req, *name));
 
@@ -37,14 +37,14 @@ struct filter jobs_filter(struct ui_request *req)
 		if (strcmp(*name, "since") == 0)
 			value = str_c(request_date(req, *name));
 		if (strcmp(*name, "text") == 0)
-			value = has_words ? words : str_c(NULL);
+			value = has_words ? words : str_c(nullptr);
 		if (!value.n)
 			continue;
 		json_put_str(&o, *name, value);
 		query = request_link(req, query, *name, value.p);
 	}
 	json_close(&o, '}');
-	return (struct filter){arena_take(req->a, &json).p, query, has_words ? words.p : NULL};
+	return (struct filter){arena_take(req->a, &json).p, query, has_words ? words.p : nullptr};
 }
 
 void jobs_put_filter(struct ui_request *req, const struct filter *filter)
@@ -56,7 +56,7 @@ void jobs_put_filter(struct ui_request *req, const struct filter *filter)
 	request_put(req, "query", filter->query);
 	json_open(&req->data, "filter_fields", '[');
 	for (size_t i = 0; json_member(members, i, &name, &value); i++) {
-		json_open(&req->data, NULL, '{');
+		json_open(&req->data, nullptr, '{');
 		json_put_str(&req->data, "name", name);
 		request_put_json(req, "value", value);
 		json_close(&req->data, '}');
@@ -71,7 +71,7 @@ static void put_rows(struct ui_request *req, const struct json *jobs)
 	for (size_t i = 0; i < json_size(jobs); i++) {
 		const struct json *job = json_item(jobs, i);
 
-		json_open(&req->data, NULL, '{');
+		json_open(&req->data, nullptr, '{');
 		request_put_json(req, "job", job);
 		job_view_put_heading(req, job);
 		if (member_str(job, "body").p)
@@ -97,7 +97,7 @@ static void show_jobs(struct ui_request *req)
 		request_redirect(req, request_link(req, "/job", "no", exact.p));
 		return;
 	}
-	request_put_json(req, "found", rows && !member_bool(found, "has_jobs") ? NULL : found);
+	request_put_json(req, "found", rows && !member_bool(found, "has_jobs") ? nullptr : found);
 	request_put_json(req, "skipped_rows", rows);
 	put_rows(req, json_get(found, "jobs"));
 	jobs_put_filter(req, &filter);
@@ -105,7 +105,7 @@ static void show_jobs(struct ui_request *req)
 	request_put(req, "link",
 		    *filter.query ? arena_printf(req->a, "/jobs%s&", filter.query).p : "/jobs?");
 	json_put_bool(&req->data, "has_own_search", true);
-	request_page(req, HTTP_OK, "jobs", tr(req, "Jobs", NULL));
+	request_page(req, HTTP_OK, "jobs", tr(req, "Jobs", nullptr));
 }
 
 static void download_outputs(struct ui_request *req)
@@ -142,7 +142,7 @@ static void download_comparison(struct ui_request *req)
 			     SQL(export_pairs), name);
 	else
 		request_error_page(req, HTTP_NOT_FOUND,
-				   tr(req, "No evaluation has this name.", NULL));
+				   tr(req, "No evaluation has this name.", nullptr));
 }
 
 const struct page jobs_page = {

@@ -80,10 +80,10 @@ static int index_in_json(struct str json, size_t at)
 static const struct json_node *same_value(const struct json_node *root,
 					  const struct json_node *node)
 {
-	const struct json_node *parent = node->parent ? same_value(root, node->parent) : NULL;
+	const struct json_node *parent = node->parent ? same_value(root, node->parent) : nullptr;
 
 	if (!parent)
-		return node->parent ? NULL : root;
+		return node->parent ? nullptr : root;
 	return json_node_step(parent, (struct json_step){node->key, node->index});
 }
 
@@ -97,7 +97,7 @@ static const struct json_node *find_value(struct lookup *l, const struct json_no
 
 	while (!str_eq(node->path, path))
 		if (++node == root + root->size)
-			return NULL;
+			return nullptr;
 	if (node->n_child && json_tree_read(l->req->a, json, &typed, &err)) {
 		const int index = index_in_json(json, (size_t)l->cursor);
 
@@ -205,11 +205,11 @@ static void show_mention(struct lookup *l, struct sources *sources, struct menti
 		sources_show_note(sources, -1,
 				  tr(req,
 				     "There is no citation, quotation or figure to look up here.",
-				     NULL));
+				     nullptr));
 	else if (!m.figure)
-		sources_show_note(sources, -1, tr(req, "The job has no such source.", NULL));
+		sources_show_note(sources, -1, tr(req, "The job has no such source.", nullptr));
 	else if (!sources_find_figure(sources, m.figure))
-		sources_show_note(sources, -1, tr(req, "No matching passage was found.", NULL));
+		sources_show_note(sources, -1, tr(req, "No matching passage was found.", nullptr));
 }
 
 /* ---- the page ---- */
@@ -234,7 +234,7 @@ static void look_up(struct lookup *l, struct sources *sources, bool is_editing)
 {
 	struct ui_request *req = l->req;
 	const struct json_node *root = values_root(&l->view.text);
-	const struct json_node *node = root ? find_value(l, root) : NULL;
+	const struct json_node *node = root ? find_value(l, root) : nullptr;
 	const struct item item = items_at(&l->view, node);
 	const int64_t after = number_of(req, "after");
 
@@ -267,7 +267,7 @@ static void lookup_show(struct ui_request *req)
 	struct lookup l = {req, .cursor = number_of(req, "cursor")};
 
 	if (!job_view_load(req, job_no, &l.view) && !job_view_load_revision(req, job_no, &l.view)) {
-		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such page.", NULL));
+		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such page.", nullptr));
 		return;
 	}
 	if (is_editing)
@@ -279,7 +279,7 @@ static void lookup_show(struct ui_request *req)
 	request_put(req, "job_no", job_no);
 	json_put_bool(&req->data, "is_lookup", true);
 	sources_put(sources);
-	request_page(req, HTTP_OK, "lookup", tr(req, "Show source", NULL));
+	request_page(req, HTTP_OK, "lookup", tr(req, "Show source", nullptr));
 }
 
 const struct page lookup_page = {

@@ -25,7 +25,7 @@ enum { REQUEST_MS = 5000, TEXTS_MAX = 200000 }; /* so that the list fits into a 
 enum { EXAMPLES_MAX = 10, LISTED_MAX = 1000, DETAIL_BYTES_MAX = 80, TYPED_BYTES_MAX = 4000 };
 
 enum action { REPLACE, REVIEW, WITHDRAW };
-static const char *const action_names[] = {"replace", "review", "withdraw", NULL};
+static const char *const action_names[] = {"replace", "review", "withdraw", nullptr};
 
 /* What happens to a text. From OVERTAKEN on, it is left alone. */
 enum result {
@@ -148,7 +148,7 @@ static enum result replace_words(const struct pass *p, struct arena *a,
 {
 	const struct json_node *root = values_root(&before->text);
 	const struct replacing r = {&before->text,
-				    root ? schema_describe(a, before->profile->schema, root) : NULL,
+				    root ? schema_describe(a, before->profile->schema, root) : nullptr,
 				    request_query(p->req, SQL(ui_matches_spans),
 						  arena_str(a, before->text.text).p, p->pattern),
 				    p->replacement};
@@ -239,7 +239,7 @@ static void apply_to_text(const struct pass *p, struct arena *a, struct match *m
 	struct plan plan;
 	struct err err;
 
-	request_query_params(req, SQL(begin), NULL, 0);
+	request_query_params(req, SQL(begin), nullptr, 0);
 	const enum result now = plan_text(p, a, match->job_no, &plan);
 
 	if (now != match->result) {
@@ -255,7 +255,7 @@ static void apply_to_text(const struct pass *p, struct arena *a, struct match *m
 		if (!str_is(str_c(err.code), "too_large"))
 			request_fail(req, &err);
 	}
-	request_query_params(req, SQL(commit), NULL, 0);
+	request_query_params(req, SQL(commit), nullptr, 0);
 }
 
 /* ---- the list: JOB_NO.RESULT.CHECKS* for each match, which a form need not encode ---- */
@@ -304,7 +304,7 @@ static void put_examples(const struct pass *p)
 			request_query(req, SQL(ui_matches_example), m->job_no, p->pattern);
 
 		n++;
-		json_open(&req->data, NULL, '{');
+		json_open(&req->data, nullptr, '{');
 		request_put_json(req, "job", job);
 		request_put(req, "result", result_names[m->result]);
 		if (p->action != REPLACE)
@@ -337,7 +337,7 @@ static int64_t put_groups(const struct pass *p, const char *key, enum result fir
 		if (!n)
 			continue;
 		total += n;
-		json_open(&req->data, NULL, '{');
+		json_open(&req->data, nullptr, '{');
 		request_put(req, "result", result_names[result]);
 		json_put_int(&req->data, "n", n);
 		json_put_int(&req->data, "n_more", n > LISTED_MAX ? n - LISTED_MAX : 0);
@@ -395,11 +395,11 @@ static void run_pass(struct ui_request *req, struct str list, bool applies)
 	p.pattern =
 		member_str(request_query(req, SQL(ui_matches_pattern), p.filter.words), "pattern")
 			.p;
-	p.profiles = request_profiles(req, NULL, &unused);
+	p.profiles = request_profiles(req, nullptr, &unused);
 	/* Workers can see the lock on the batch's row only if that row is committed. */
 	if (applies && p.n)
-		request_query(req, SQL(batch_change), request_batch(req, "batch"), NULL, NULL,
-			      req->reviewer, NULL);
+		request_query(req, SQL(batch_change), request_batch(req, "batch"), nullptr, nullptr,
+			      req->reviewer, nullptr);
 	while (p.n_done < p.n && !req->failed) {
 		struct match *match = &p.match[p.n_done++];
 		struct arena *a = arena_new();
@@ -424,7 +424,7 @@ static void preview_get(struct ui_request *req)
 	if (str_count(list, '*') > TEXTS_MAX)
 		request_error_page(req, HTTP_BAD_REQUEST,
 				   tr(req, "More than {n} jobs match. Narrow the search.", "n",
-				      format_count(req, TEXTS_MAX), NULL));
+				      format_count(req, TEXTS_MAX), nullptr));
 	else
 		run_pass(req, list, false);
 }

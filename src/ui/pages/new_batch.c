@@ -35,7 +35,7 @@ static void put_profile_error(void *owner, const struct err *error)
 {
 	struct ui_request *req = owner;
 
-	json_open(&req->data, NULL, '{');
+	json_open(&req->data, nullptr, '{');
 	request_put(req, "text", error->text);
 	json_close(&req->data, '}');
 }
@@ -46,17 +46,17 @@ const char *new_batch_refusal(struct ui_request *req, const char *name, const st
 
 	if (member_bool(batch, "is_evaluation"))
 		return tr(req, "“{name}” is an evaluation, so it takes no files.", "name", name,
-			  NULL);
+			  nullptr);
 	if (settings_reserve(req->ui->setup.settings, &job, &(struct err){0}))
 		return tr(req, "“{name}” gets its jobs from a topic, so it takes no files.", "name",
-			  name, NULL);
+			  name, nullptr);
 	if (str_is(member_str(batch, "state"), "canceled"))
 		return tr(req, "“{name}” is canceled, so it takes no more jobs.", "name", name,
-			  NULL);
+			  nullptr);
 	if (str_is(member_str(batch, "hold"), "released"))
 		return tr(req, "“{name}” was released, so it takes no more jobs.", "name", name,
-			  NULL);
-	return NULL;
+			  nullptr);
+	return nullptr;
 }
 
 void new_batch_put_corrections(struct ui_request *req, const char *name)
@@ -82,36 +82,36 @@ static const char *origin_of(struct ui_request *req, const char *name)
 		return name;
 	const char *corrected = arena_str(req->a, job_line_corrected_batch(str_c(name))).p;
 
-	return request_query(req, SQL(ui_batch_target), corrected) ? corrected : NULL;
+	return request_query(req, SQL(ui_batch_target), corrected) ? corrected : nullptr;
 }
 
 void new_batch_form(struct ui_request *req, int status, const char *error)
 {
 	const char *name = request_batch(req, "name"), *profile = request_field(req, "profile");
-	const struct json *batch = name ? request_query(req, SQL(ui_batch), name) : NULL;
-	const char *refusal = name ? new_batch_refusal(req, name, batch) : NULL;
-	const char *origin = name && !refusal ? origin_of(req, name) : NULL;
+	const struct json *batch = name ? request_query(req, SQL(ui_batch), name) : nullptr;
+	const char *refusal = name ? new_batch_refusal(req, name, batch) : nullptr;
+	const char *origin = name && !refusal ? origin_of(req, name) : nullptr;
 
 	if (!profile)
-		profile = default_profile(req, batch ? name : NULL);
+		profile = default_profile(req, batch ? name : nullptr);
 	request_put(req, "error", error);
 	request_put(req, "refusal", refusal);
-	if (str_is(member_str(batch, "hold"), "released") && !new_batch_refusal(req, name, NULL))
+	if (str_is(member_str(batch, "hold"), "released") && !new_batch_refusal(req, name, nullptr))
 		new_batch_put_corrections(req, name);
-	request_put(req, "batch", refusal ? NULL : name);
+	request_put(req, "batch", refusal ? nullptr : name);
 	request_put(req, "profile", profile);
 	request_put(req, "origin", origin);
-	request_put(req, "own_profile", origin ? default_profile(req, origin) : NULL);
-	json_put_bool(&req->data, "has_batch", batch != NULL);
+	request_put(req, "own_profile", origin ? default_profile(req, origin) : nullptr);
+	json_put_bool(&req->data, "has_batch", batch != nullptr);
 	request_put_profiles(req, profile, request_query(req, SQL(ui_new_batch_costs), "5000"));
 	json_open(&req->data, "profile_errors", '[');
 	profiles_free(
-		profiles_open(req->ui->setup.settings, NULL,
+		profiles_open(req->ui->setup.settings, nullptr,
 			      &(struct diagnostics){.report = put_profile_error, .owner = req}));
 	json_close(&req->data, ']');
 	request_page(req, status, "new_batch",
-		     origin ? tr(req, "Upload a corrected file", NULL)
-			    : tr(req, "New batch", NULL));
+		     origin ? tr(req, "Upload a corrected file", nullptr)
+			    : tr(req, "New batch", nullptr));
 }
 
 /* Like uploads_borrow(), but not for an upload whose batch has started, because it has no file. */
@@ -120,7 +120,7 @@ static bool borrow_file(struct ui_request *req, struct upload *upload)
 	if (!uploads_borrow(req, upload))
 		return false;
 	if (upload->fd < 0)
-		uploads_return(req, NULL);
+		uploads_return(req, nullptr);
 	return upload->fd >= 0;
 }
 
@@ -135,10 +135,10 @@ static void show_form(struct ui_request *req)
 	struct upload upload;
 
 	if (borrow_file(req, &upload)) {
-		uploads_return(req, NULL);
+		uploads_return(req, nullptr);
 		put_kept_file(req, &upload);
 	}
-	new_batch_form(req, HTTP_OK, NULL);
+	new_batch_form(req, HTTP_OK, nullptr);
 }
 
 /* ---- the file ---- */
@@ -262,9 +262,9 @@ static const char *run_preview(struct ui_request *req, const struct upload *uplo
 	if (!new_batch_submit(req, upload, new_batch_preview_options(upload), &result, &err))
 		return translate_error(req, err.code, err.text);
 	if (result.status == EXIT_TEMPORARY)
-		return tr(req, "Some rows could not be checked. Try again.", NULL);
+		return tr(req, "Some rows could not be checked. Try again.", nullptr);
 	*out = request_json_text(req, result.counts);
-	return NULL;
+	return nullptr;
 }
 
 static bool lacks_usable_rows(struct ui_request *req, struct str preview)
@@ -333,31 +333,31 @@ static const char *take_file(struct ui_request *req, struct upload *upload)
 	*upload = (struct upload){.file_name = arena_str(req->a, str_cut(base, NAME_BYTES_MAX)).p,
 				  .fd = req->exchange->file.fd};
 	if (!path && request_field(req, "upload"))
-		return tr(req, "This upload has expired. Choose the file again.", NULL);
+		return tr(req, "This upload has expired. Choose the file again.", nullptr);
 	if (req->exchange->file.n == 0)
-		return tr(req, "Choose a file that is not empty.", NULL);
+		return tr(req, "Choose a file that is not empty.", nullptr);
 	if (req->exchange->file.n <= HTTP_FILE_BYTES_MAX && decompress(upload->fd, &err) != ST_OK)
-		return join_sentences(req, tr(req, "The file cannot be read.", NULL),
+		return join_sentences(req, tr(req, "The file cannot be read.", nullptr),
 				      translate_error(req, err.code, err.text));
 	if (req->exchange->file.n > HTTP_FILE_BYTES_MAX || count_lines(upload->fd) > LINES_MAX)
 		return tr(req, "The file has more than {size} MiB or {n} lines. Split it.", "size",
 			  format_count(req, HTTP_FILE_BYTES_MAX >> 20), "n",
-			  format_count(req, LINES_MAX), NULL);
-	return NULL;
+			  format_count(req, LINES_MAX), nullptr);
+	return nullptr;
 }
 
 /* These two return a sentence, or NULL if nothing is wrong. */
 static const char *check_form(struct ui_request *req, const struct upload *upload, struct str name)
 {
-	const char *own = upload->origin ? default_profile(req, upload->origin) : NULL;
-	const char *error = NULL;
+	const char *own = upload->origin ? default_profile(req, upload->origin) : nullptr;
+	const char *error = nullptr;
 
 	if (!is_batch_name(name))
-		return tr(req, "Enter a short batch name that does not begin with “eval:”.", NULL);
+		return tr(req, "Enter a short batch name that does not begin with “eval:”.", nullptr);
 	if (own && strcmp(own, upload->profile) != 0)
 		return tr(req,
 			  "“{name}” has the profile {profile}, so its corrections need that too.",
-			  "name", upload->origin, "profile", own, NULL);
+			  "name", upload->origin, "profile", own, nullptr);
 	profiles_free(request_profiles(req, upload->profile, &error));
 	return error;
 }
@@ -371,16 +371,16 @@ static const char *check_preview(struct ui_request *req, const struct upload *up
 	if (json_size(missing) && member_int(preview, "invalid") == n_rows)
 		return tr(req, "The file has no “{column}” column, which {profile} requires.",
 			  "column", json_str(json_item(missing, 0)).p, "profile", upload->profile,
-			  NULL);
+			  nullptr);
 	if (member_str(preview, "file_error").p)
-		return join_sentences(req, tr(req, "The file cannot be read.", NULL),
+		return join_sentences(req, tr(req, "The file cannot be read.", nullptr),
 				      translate_error(req, member_str(preview, "file_error_code").p,
 						      member_str(preview, "file_error").p));
 	if (n_rows > 0 || member_int(preview, "absent"))
-		return NULL;
+		return nullptr;
 	return json_get(preview, "hidden_rows")
-		       ? tr(req, "All of its rows are hidden, and so are skipped.", NULL)
-		       : tr(req, "The file has no rows below its header.", NULL);
+		       ? tr(req, "All of its rows are hidden, and so are skipped.", nullptr)
+		       : tr(req, "The file has no rows below its header.", nullptr);
 }
 
 /* Has the form ask for the sheet or about its hidden rows, if that is why the file is refused. */
@@ -405,17 +405,17 @@ static bool preview_file(struct ui_request *req, struct upload *upload, const ch
 	const char *typed_name = request_batch(req, "name");
 	const struct str name = content_clean_batch(
 		req->a, typed_name ? str_c(typed_name) : stem_of(str_c(upload->file_name)));
-	const struct json *batch = typed_name ? request_query(req, SQL(ui_batch), name.p) : NULL;
+	const struct json *batch = typed_name ? request_query(req, SQL(ui_batch), name.p) : nullptr;
 	const bool is_closed = typed_name && new_batch_refusal(req, name.p, batch);
 
 	upload->profile = profile ? profile : "";
 	upload->again = upload->restores = false;
 	upload->absence = ABSENCE_KEEPS;
-	upload->origin = typed_name && !is_closed ? origin_of(req, name.p) : NULL;
+	upload->origin = typed_name && !is_closed ? origin_of(req, name.p) : nullptr;
 	*error = check_form(req, upload, name);
 	if (*error || req->failed || is_closed)
 		return false;
-	upload->is_known_batch = batch != NULL;
+	upload->is_known_batch = batch != nullptr;
 	upload->batch = typed_name ? name.p : new_batch_free_name(req, name.p);
 	*error = new_batch_preview(req, upload);
 	if (*error)
@@ -432,7 +432,7 @@ static void receive(struct ui_request *req)
 {
 	struct upload upload;
 	const bool is_kept = !request_field(req, "file") && borrow_file(req, &upload);
-	const char *error = is_kept ? NULL : take_file(req, &upload);
+	const char *error = is_kept ? nullptr : take_file(req, &upload);
 
 	if (error) {
 		new_batch_form(req, HTTP_UNPROCESSABLE, error);
@@ -466,7 +466,7 @@ static const struct json *first_sample(struct ui_request *req, struct str profil
 
 	if (file_read(req->a, file_path(req->a, directory, SAMPLE_JOBS), &jobs, &err) != ST_OK ||
 	    !str_part(&jobs, "\n", &line) || json_read(line, &job, &err) != JSON_OK)
-		return NULL;
+		return nullptr;
 	json_free(job);
 	return request_parse(req, line);
 }
@@ -520,7 +520,7 @@ static void write_sample(struct arena *a, const struct profile *profile, const s
 		put_column(sample, b->from,
 			   json_get(b->kind == BINDING_MEMBER ? job : variables, b->name.p));
 	for (int i = 0; i < input.n_filter; i++)
-		put_column(sample, input.filter[i].column, NULL);
+		put_column(sample, input.filter[i].column, nullptr);
 }
 
 static void download_sample(struct ui_request *req)

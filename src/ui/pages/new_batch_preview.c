@@ -36,7 +36,7 @@ static void put_has_effects(struct ui_request *req, const struct json *counts)
 {
 	static const char *const effects[] = {
 		"stopped_emails", "stopped_retries", "waiting", "opted_out",
-		"conflicting",	  "look_alike",	     NULL};
+		"conflicting",	  "look_alike",	     nullptr};
 	bool has_effects = false;
 
 	for (const char *const *key = effects; *key; key++)
@@ -50,7 +50,7 @@ void new_batch_put_result(struct ui_request *req, const char *batch)
 
 	if (!uploads_borrow(req, &upload))
 		return;
-	uploads_return(req, NULL);
+	uploads_return(req, nullptr);
 	if (upload.fd >= 0 || strcmp(upload.batch, batch) != 0)
 		return;
 	const struct json *counts = request_parse(req, upload.counts);
@@ -66,12 +66,12 @@ static bool borrow(struct ui_request *req, struct upload *upload)
 {
 	if (!uploads_borrow(req, upload)) {
 		new_batch_form(req, HTTP_NOT_FOUND,
-			       tr(req, "This upload has expired. Choose the file again.", NULL));
+			       tr(req, "This upload has expired. Choose the file again.", nullptr));
 		return false;
 	}
 	if (upload->fd >= 0 && !upload->is_refused)
 		return true;
-	uploads_return(req, NULL);
+	uploads_return(req, nullptr);
 	if (upload->is_refused)
 		request_redirect(req, request_link(req, "/new-batch", "upload", upload->id));
 	else
@@ -114,7 +114,7 @@ static const struct json *accident_of(const struct json *preview, bool is_older_
 	const struct json *accident = json_get(preview, "accident");
 
 	return str_is(member_str(accident, "code"), "older_input") == is_older_input ? accident
-										     : NULL;
+										     : nullptr;
 }
 
 static struct outlook outlook_of(struct ui_request *req, const struct upload *upload)
@@ -124,7 +124,7 @@ static struct outlook outlook_of(struct ui_request *req, const struct upload *up
 	const struct json *batch = request_query(req, SQL(ui_batch), upload->batch);
 	struct outlook o = {.preview = preview,
 			    .plain = plain,
-			    .batch = upload->is_known_batch ? batch : NULL,
+			    .batch = upload->is_known_batch ? batch : nullptr,
 			    .refusal = new_batch_refusal(req, upload->batch, batch),
 			    .accident = accident_of(plain, false),
 			    .older = accident_of(preview, true),
@@ -140,7 +140,7 @@ static struct outlook outlook_of(struct ui_request *req, const struct upload *up
 
 	if (batch && !upload->is_known_batch)
 		o.refusal = tr(req, "A batch named “{name}” was created after this preview.",
-			       "name", upload->batch, NULL);
+			       "name", upload->batch, nullptr);
 	o.n_absent = member_int(plain, "absent");
 	o.n_elsewhere = upload->origin ? member_int(plain, "absent_elsewhere") : o.n_absent;
 	o.asks_absent = o.n_absent > o.n_elsewhere && member_bool(preview, "can_complete");
@@ -156,7 +156,7 @@ static bool exceeds(double now, double shown)
 static bool does_more(const struct outlook *now, const struct outlook *shown, bool again)
 {
 	static const char *const effects[] = {"canceled", "stopped_emails", "stopped_retries",
-					      "waiting", NULL};
+					      "waiting", nullptr};
 
 	for (const char *const *key = effects; *key; key++)
 		if (exceeds(number_of(now->preview, *key), number_of(shown->preview, *key)))
@@ -195,7 +195,7 @@ static const char *chosen_ids(struct ui_request *req)
 		if (str_starts(str_c(field->name), "again_id") && value.n)
 			buf_printf(&ids, "%s%.*s", ids.n ? "\n" : "", STR_ARG(value));
 	}
-	return ids.n ? arena_take(req->a, &ids).p : NULL;
+	return ids.n ? arena_take(req->a, &ids).p : nullptr;
 }
 
 /* ---- the page ---- */
@@ -203,11 +203,11 @@ static const char *chosen_ids(struct ui_request *req)
 static const char *explain_no_value(struct ui_request *req, struct str cell)
 {
 	if (!cell.p)
-		return tr(req, "The value is required, but the file has no such column.", NULL);
+		return tr(req, "The value is required, but the file has no such column.", nullptr);
 	if (!cell.n)
-		return tr(req, "The value is required, but the cell is empty.", NULL);
+		return tr(req, "The value is required, but the cell is empty.", nullptr);
 	return tr(req, "The value is required, but “{cell}” counts as empty.", "cell", cell.p,
-		  NULL);
+		  nullptr);
 }
 
 /* Returns a sentence, which continues the cell if *follows_cell is set. */
@@ -219,7 +219,7 @@ static const char *problem_of(struct ui_request *req, const struct json *row, bo
 	*follows_cell = false;
 	if (!problem.p)
 		return tr(req, "Row {row} has the same ID but other values.", "row",
-			  format_count(req, member_int(row, "same_id_row")), NULL);
+			  format_count(req, member_int(row, "same_id_row")), nullptr);
 	if (str_is(str_c(code), "no_value"))
 		return explain_no_value(req, cell);
 	const char *predicate = translate_code(req, "cell_errors", code);
@@ -238,10 +238,10 @@ static void put_invalid_rows(struct ui_request *req, const struct json *rows)
 		const struct json *row = json_item(rows, i);
 		bool follows_cell;
 
-		json_open(&req->data, NULL, '{');
-		json_put_members(&req->data, row, (const char *const[]){"problem", "cell", NULL});
+		json_open(&req->data, nullptr, '{');
+		json_put_members(&req->data, row, (const char *const[]){"problem", "cell", nullptr});
 		request_put(req, "problem", problem_of(req, row, &follows_cell));
-		request_put(req, "cell", follows_cell ? member_str(row, "cell").p : NULL);
+		request_put(req, "cell", follows_cell ? member_str(row, "cell").p : nullptr);
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');
@@ -322,7 +322,7 @@ static void put_absent_rows(struct ui_request *req, const char *key, const struc
 		const struct json *row = json_item(listed, (size_t)i);
 
 		if (str_is(member_str(row, "count"), "absent") && n++ >= first)
-			request_put_json(req, NULL, row);
+			request_put_json(req, nullptr, row);
 	}
 	json_close(&req->data, ']');
 }
@@ -332,7 +332,7 @@ static void put_absent(struct ui_request *req, const struct upload *upload, cons
 {
 	const struct json *listed = json_get(o->plain, "listed");
 	const int64_t n_own = o->n_absent - o->n_elsewhere;
-	const char *answer = has_chosen(req, "keep") || !o->asks_absent ? "keep" : NULL;
+	const char *answer = has_chosen(req, "keep") || !o->asks_absent ? "keep" : nullptr;
 
 	if (upload->absence != ABSENCE_KEEPS)
 		answer = upload->absence == ABSENCE_CANCELS_ALL && o->n_elsewhere ? "cancel_all"
@@ -378,11 +378,11 @@ static void put_options(struct ui_request *req, const struct upload *upload,
 /* Any other text is shown as it is. */
 static void put_standard_markdown(struct ui_request *req, const struct json *emails)
 {
-	const struct json *email = json_size(emails) ? json_item(emails, 0) : NULL;
+	const struct json *email = json_size(emails) ? json_item(emails, 0) : nullptr;
 
 	if (str_is(member_str(email, "format"), "markdown"))
 		passages_put_marks(req, "standard_markdown", TEXT_MARKDOWN,
-				   member_str(email, "text"), NULL, false);
+				   member_str(email, "text"), nullptr, false);
 }
 
 static void respond(struct ui_request *req, const struct upload *upload, const char *error,
@@ -419,8 +419,8 @@ static void respond(struct ui_request *req, const struct upload *upload, const c
 	put_invalid_rows(req, json_get(o.preview, "invalid_rows"));
 	put_cost(req, &o, typed_budget);
 	request_page(req, error ? HTTP_UNPROCESSABLE : HTTP_OK, "new_batch_preview",
-		     upload->origin ? tr(req, "Correct {batch}", "batch", upload->origin, NULL)
-				    : tr(req, "Preview {batch}", "batch", upload->batch, NULL));
+		     upload->origin ? tr(req, "Correct {batch}", "batch", upload->origin, nullptr)
+				    : tr(req, "Preview {batch}", "batch", upload->batch, nullptr));
 }
 
 static void show(struct ui_request *req)
@@ -429,8 +429,8 @@ static void show(struct ui_request *req)
 
 	if (!borrow(req, &upload))
 		return;
-	uploads_return(req, NULL);
-	respond(req, &upload, NULL, NULL);
+	uploads_return(req, nullptr);
+	respond(req, &upload, nullptr, nullptr);
 }
 
 /* Previews the borrowed upload with the form's choices, returns it, and responds. */
@@ -444,13 +444,13 @@ static void preview_again(struct ui_request *req, const struct upload *upload)
 	chosen.absence = chosen_absence(req);
 	if (request_field(req, "as_new")) {
 		chosen.batch = new_batch_free_name(req, upload->batch);
-		chosen.origin = NULL;
+		chosen.origin = nullptr;
 		chosen.is_known_batch = false;
 	}
 	const char *error = new_batch_preview(req, &chosen);
 
-	uploads_return(req, error ? NULL : &chosen);
-	respond(req, error ? upload : &chosen, error, NULL);
+	uploads_return(req, error ? nullptr : &chosen);
+	respond(req, error ? upload : &chosen, error, nullptr);
 }
 
 static void update(struct ui_request *req)
@@ -474,12 +474,12 @@ static void download_rows(struct ui_request *req)
 	options.lists_rows = true;
 	const bool has_result = new_batch_submit(req, &upload, options, &result, &(struct err){0});
 
-	uploads_return(req, NULL);
+	uploads_return(req, nullptr);
 	if (has_result && result.status != EXIT_TEMPORARY)
 		new_batch_download(req, result.rows);
 	else
-		respond(req, &upload, tr(req, "Some rows could not be checked. Try again.", NULL),
-			NULL);
+		respond(req, &upload, tr(req, "Some rows could not be checked. Try again.", nullptr),
+			nullptr);
 }
 
 /* ---- starting ---- */
@@ -522,7 +522,7 @@ static const char *explain_failure(struct ui_request *req, const struct json *pr
 	return join_sentences(req, sentence,
 			      tr(req,
 				 "A budget of {amount} is enough; only what is used is charged.",
-				 "amount", usd_format(enough).text, NULL));
+				 "amount", usd_format(enough).text, nullptr));
 }
 
 /* A correction keeps the hold of its batch, and can only raise its budget. `holds` then makes
@@ -532,7 +532,7 @@ static const char *submit_upload(struct ui_request *req, struct upload *upload,
 {
 	const bool sets_budget = micro_usd > llround(number_of(o->batch, "budget_usd") * ONE_USD);
 	const bool holds = o->batch ? str_is(member_str(o->batch, "hold"), "held")
-				    : request_field(req, "hold") != NULL;
+				    : request_field(req, "hold") != nullptr;
 	const struct submit_options options = {.has_budget = sets_budget,
 					       .budget_micro_usd = sets_budget ? micro_usd : 0,
 					       .holds = holds,
@@ -542,17 +542,17 @@ static const char *submit_upload(struct ui_request *req, struct upload *upload,
 	struct submit_result result;
 	struct err err;
 	const struct json *counts =
-		new_batch_submit(req, upload, options, &result, &err) ? result.counts : NULL;
+		new_batch_submit(req, upload, options, &result, &err) ? result.counts : nullptr;
 	const bool has_batch = request_query(req, SQL(ui_batch_target), upload->batch);
 
 	if (counts && !member_int(counts, "undelivered")) {
 		upload->counts = request_json_text(req, counts);
 		upload->listed = request_json_text(req, json_get(o->preview, "listed"));
-		upload->plain = str_c(NULL);
+		upload->plain = str_c(nullptr);
 		if (!has_batch && upload->origin) /* the result is shown there */
 			upload->batch = upload->origin;
 		upload->fd = -1;
-		return NULL;
+		return nullptr;
 	}
 	/* If it has created the batch, the next attempt completes that. */
 	if (!upload->is_known_batch && has_batch) {
@@ -563,10 +563,10 @@ static const char *submit_upload(struct ui_request *req, struct upload *upload,
 		return explain_failure(req, o->preview, &err);
 	const char *sentence =
 		tr(req, "{n} jobs could not be queued. Start again to retry; no job runs twice.",
-		   "n", format_count(req, member_int(counts, "undelivered")), NULL);
+		   "n", format_count(req, member_int(counts, "undelivered")), nullptr);
 
 	return join_sentences(req, sentence,
-			      translate_error(req, NULL, member_str(counts, "delivery_error").p));
+			      translate_error(req, nullptr, member_str(counts, "delivery_error").p));
 }
 
 /* Submits the file, unless a fresh preview does more than the user has seen. That preview then
@@ -586,7 +586,7 @@ static const char *submit_as_shown(struct ui_request *req, struct upload *upload
 		return submit_upload(req, upload, &now, micro_usd);
 	*upload = fresh;
 	return tr(req, "Nothing was started, because the numbers have changed. Check them again.",
-		  NULL);
+		  nullptr);
 }
 
 static bool has_seen(struct ui_request *req, const struct upload *upload)
@@ -595,15 +595,15 @@ static bool has_seen(struct ui_request *req, const struct upload *upload)
 
 	return str_to_int(str_c(request_field(req, "shown")), 0, INT32_MAX, &n_previews) &&
 	       n_previews == upload->n_previews &&
-	       upload->again == (request_field(req, "again") != NULL) &&
-	       upload->restores == (request_field(req, "restore") != NULL) &&
+	       upload->again == (request_field(req, "again") != nullptr) &&
+	       upload->restores == (request_field(req, "restore") != nullptr) &&
 	       str_eq(str_c(upload->again_ids), str_c(chosen_ids(req))) &&
 	       upload->absence == chosen_absence(req);
 }
 
 static void start(struct ui_request *req)
 {
-	const char *budget = request_field(req, "budget"), *error = NULL;
+	const char *budget = request_field(req, "budget"), *error = nullptr;
 	struct upload upload;
 	int64_t micro_usd = 0;
 
@@ -618,12 +618,12 @@ static void start(struct ui_request *req)
 	const bool needs_budget = !shown.batch && forecast_of(shown.preview, "jobs") > 0;
 
 	if ((budget || needs_budget) && (!usd_read(str_c(budget), &micro_usd) || micro_usd == 0))
-		error = tr(req, "Enter the budget in US dollars, such as 50 or 0.50.", NULL);
+		error = tr(req, "Enter the budget in US dollars, such as 50 or 0.50.", nullptr);
 	else if (shown.can_start && shown.asks_absent && upload.absence == ABSENCE_KEEPS &&
 		 !has_chosen(req, "keep"))
 		error = tr(req,
 			   "Choose whether to keep or cancel the pending outputs that have no row.",
-			   NULL);
+			   nullptr);
 	else if (shown.can_start &&
 		 !(needs_budget && warn_of_budget(req, &upload, shown.preview, micro_usd)))
 		error = submit_as_shown(req, &upload, &shown, micro_usd);

@@ -15,7 +15,7 @@ static void quality_get(struct ui_request *req)
 	request_put(req, "profile", profile);
 	request_put_json(req, "quality",
 			 request_query(req, SQL(ui_quality), profile, price, period));
-	request_page(req, HTTP_OK, "quality", tr(req, "Quality", NULL));
+	request_page(req, HTTP_OK, "quality", tr(req, "Quality", nullptr));
 }
 
 const struct page quality_page = {

@@ -54,13 +54,13 @@ static bool put_text(struct ui_request *req, const struct json *waiting,
 
 		request_put_json(req, "item", item);
 		request_put_json(req, "shown", text);
-		request_put(req, "edit_path", may_edit ? "/read/edit" : NULL);
+		request_put(req, "edit_path", may_edit ? "/read/edit" : nullptr);
 		request_put(req, "check_path", "/job/check");
 		request_put(req, "here", next_link(req, drawn_no));
 		json_put_bool(&req->data, "editing", is_editing);
 		json_put_bool(&req->data, "is_held", is_held);
-		sample_put_output(req, &view, next_link(req, drawn_no), is_editing ? *typed : NULL);
-		*typed = is_editing ? NULL : *typed;
+		sample_put_output(req, &view, next_link(req, drawn_no), is_editing ? *typed : nullptr);
+		*typed = is_editing ? nullptr : *typed;
 		return true;
 	}
 	return false;
@@ -74,12 +74,12 @@ static void show(struct ui_request *req, int status, const char *job_no, const s
 		request_query(req, SQL(read_batch), batch, request_field(req, "part"));
 	const struct json *progress = request_query(req, SQL(read_progress), req->reviewer, batch,
 						    request_number(req, "drawn_no", INT64_MAX));
-	const struct json *undrawn = NULL;
+	const struct json *undrawn = nullptr;
 	bool has_text = false;
 
 	(void)job_no;
 	if (!known) {
-		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such batch.", NULL));
+		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such batch.", nullptr));
 		return;
 	}
 	if (!member_bool(known, "is_outdated"))
@@ -91,7 +91,7 @@ static void show(struct ui_request *req, int status, const char *job_no, const s
 		has_text = put_text(req, undrawn, &typed);
 	if (!has_text)
 		request_put_json(req, "check",
-				 request_query(req, SQL(ui_batch_spot_check), batch, NULL));
+				 request_query(req, SQL(ui_batch_spot_check), batch, nullptr));
 	if (!has_text && req->is_operator)
 		request_put_json(req, "start", request_query(req, SQL(ui_batch_targets), batch));
 	if (typed)
@@ -106,12 +106,12 @@ static void show(struct ui_request *req, int status, const char *job_no, const s
 	request_put(req, "part", is_beyond(req) ? "beyond" : "sample");
 	json_put_bool(&req->data, "has_actions",
 		      sample_put_last(req, progress, "/read") || has_text);
-	request_page(req, status, "read", tr(req, "Read {batch}", "batch", batch, NULL));
+	request_page(req, status, "read", tr(req, "Read {batch}", "batch", batch, nullptr));
 }
 
 static void read_get(struct ui_request *req)
 {
-	show(req, HTTP_OK, NULL, NULL);
+	show(req, HTTP_OK, nullptr, nullptr);
 }
 
 /* ---- the forms ---- */
@@ -120,14 +120,14 @@ static void read_get(struct ui_request *req)
 static const char *add_score(struct ui_request *req, const char *score)
 {
 	const char *drawn_no = request_number(req, "drawn_no", INT64_MAX);
-	const char *id = request_uuid(req, "decision_id"), *refusal = NULL;
+	const char *id = request_uuid(req, "decision_id"), *refusal = nullptr;
 
 	if (is_beyond(req) && request_field(req, "is_undrawn"))
 		request_query(req, SQL(read_add), drawn_no);
 	if (id && request_try(req, &refusal, SQL(sample_score), drawn_no, id, req->reviewer, score,
 			      request_field(req, "note")))
-		return NULL;
-	return refusal ? refusal : tr(req, "This output can no longer be scored.", NULL);
+		return nullptr;
+	return refusal ? refusal : tr(req, "This output can no longer be scored.", nullptr);
 }
 
 /* Whether the text's id has got another revision or round since the form was shown. */
@@ -152,21 +152,21 @@ static bool is_released_since(struct ui_request *req)
 
 static void read_post(struct ui_request *req)
 {
-	const char *undone = request_number(req, "undo", INT64_MAX), *refusal = NULL;
+	const char *undone = request_number(req, "undo", INT64_MAX), *refusal = nullptr;
 	const struct str verdict = str_c(request_field(req, "verdict"));
 	const bool withdraws = req->is_operator && str_is(verdict, "withdraw");
 	const char *did = withdraws ? "withdrawn" : request_field(req, "defect_is");
 
 	if (undone) {
 		if (!request_query(req, SQL(sample_undo), undone, req->reviewer))
-			refusal = tr(req, "This score cannot be undone.", NULL);
+			refusal = tr(req, "This score cannot be undone.", nullptr);
 	} else if ((withdraws || str_is(verdict, "fine")) && has_changed(req)) {
-		refusal = tr(req, "Nothing was saved, because that output has changed.", NULL);
+		refusal = tr(req, "Nothing was saved, because that output has changed.", nullptr);
 	} else if (str_is(verdict, "fine")) {
 		refusal = add_score(req, FINE);
 	} else if ((withdraws || str_is(verdict, "defect")) && is_released_since(req)) {
 		refusal = tr(req, "Nothing was saved, because the batch has been released since.",
-			     NULL);
+			     nullptr);
 	} else if (withdraws || str_is(verdict, "defect")) {
 		refusal = add_score(req, DEFECT);
 		if (withdraws && !refusal)
@@ -183,7 +183,7 @@ static void read_post(struct ui_request *req)
 	}
 	request_put(req, "notice", refusal);
 	request_put_typed(req);
-	show(req, HTTP_CONFLICT, NULL, NULL);
+	show(req, HTTP_CONFLICT, nullptr, nullptr);
 }
 
 static const char *add_defect(struct ui_request *req)
@@ -195,7 +195,7 @@ static const char *add_defect(struct ui_request *req)
 static void edit_post(struct ui_request *req)
 {
 	if (job_edit(req, show, add_defect))
-		request_redirect(req, request_link(req, next_link(req, NULL), "did", "edited"));
+		request_redirect(req, request_link(req, next_link(req, nullptr), "did", "edited"));
 }
 
 const struct page read_page = {

@@ -19,7 +19,7 @@ enum { RUNNING_MAX = 3 }; /* each rerun keeps a chunk of jobs in memory */
 
 /* The members of the result of rerun_run() that the page shows. */
 static const char *const counts[] = {"held",	"reviews",  "waiting", "overtaken", "invalid",
-				     "started", "released", "passed",  "outdated",  NULL};
+				     "started", "released", "passed",  "outdated",  nullptr};
 
 static void respond(struct ui_request *req, int status, const char *title, const char *error)
 {
@@ -38,13 +38,13 @@ static void show_result(struct ui_request *req)
 		(void)str_to_int(str_c(request_field(req, counts[i])), 0, INT32_MAX, &n);
 		json_put_int(&req->data, counts[i], n);
 		if (str_among(str_c(counts[i]), (const char *[]){"held", "reviews", "waiting",
-								 "released", NULL}) >= 0)
+								 "released", nullptr}) >= 0)
 			n_requeued += n;
 	}
 	json_put_int(&req->data, "n_requeued", n_requeued);
 	request_put(req, "source", request_field(req, "source"));
 	request_put(req, "paused", request_field(req, "paused"));
-	respond(req, HTTP_OK, tr(req, "Result of the rerun", NULL), NULL);
+	respond(req, HTTP_OK, tr(req, "Result of the rerun", nullptr), nullptr);
 }
 
 /* The changed profile may use a model that was added after the web UI started. */
@@ -64,18 +64,18 @@ static const struct json *rerun(struct ui_request *req, bool is_dry_run)
 	static atomic_int n_running;
 	const char *name = request_batch(req, "name"), *refusal;
 	const bool is_for_source = name && request_field(req, "outputs");
-	const struct json *result = NULL,
+	const struct json *result = nullptr,
 			  *source = is_for_source
 					    ? request_query(req, SQL(rerun_source_of_batch), name)
-					    : NULL;
+					    : nullptr;
 
 	if (!name || (is_for_source && !source)) {
 		if (!req->failed)
 			request_bad_form(req);
-		return NULL;
+		return nullptr;
 	}
-	const struct rerun_options options = {.batch = source ? NULL : name,
-					      .source = source ? json_str(source).p : NULL,
+	const struct rerun_options options = {.batch = source ? nullptr : name,
+					      .source = source ? json_str(source).p : nullptr,
 					      .from_scratch = request_field(req, "from_scratch"),
 					      .is_confirmed = true,
 					      .is_dry_run = is_dry_run};
@@ -92,8 +92,8 @@ static const struct json *rerun(struct ui_request *req, bool is_dry_run)
 	n_running--;
 	if (refusal)
 		respond(req, HTTP_CONFLICT,
-			is_dry_run ? tr(req, "The batch cannot be rerun", NULL)
-				   : tr(req, "The rerun did not finish", NULL),
+			is_dry_run ? tr(req, "The batch cannot be rerun", nullptr)
+				   : tr(req, "The rerun did not finish", nullptr),
 			refusal);
 	return result;
 }
@@ -122,7 +122,7 @@ static void show_forecast(struct ui_request *req, const struct json *forecast, c
 			     member_int(forecast, "rewritten"));
 	json_put_bool(&req->data, "is_free", n_paid == 0);
 	request_page(req, error ? HTTP_CONFLICT : HTTP_OK, "rerun_forecast",
-		     from_scratch ? tr(req, "Rerun from scratch", NULL) : tr(req, "Rerun", NULL));
+		     from_scratch ? tr(req, "Rerun from scratch", nullptr) : tr(req, "Rerun", nullptr));
 }
 
 static void rerun_get(struct ui_request *req)
@@ -130,7 +130,7 @@ static void rerun_get(struct ui_request *req)
 	const struct json *forecast = rerun(req, true);
 
 	if (forecast)
-		show_forecast(req, forecast, NULL);
+		show_forecast(req, forecast, nullptr);
 }
 
 /* Whether a rerun from scratch discards no more edits than its page said. If not, this responds. */
@@ -143,7 +143,7 @@ static bool may_discard(struct ui_request *req)
 	if (!forecast || member_int(forecast, "edits_discarded") <= n_accepted)
 		return forecast;
 	show_forecast(req, forecast,
-		      tr(req, "Nothing was rerun, because more drafts have been edited.", NULL));
+		      tr(req, "Nothing was rerun, because more drafts have been edited.", nullptr));
 	return false;
 }
 
@@ -165,33 +165,33 @@ static void rerun_post(struct ui_request *req)
 
 	const char *link = request_link(req, "/rerun/result", "name", batch);
 
-	link = request_link(req, link, "source", json_get(result, "source") ? "1" : NULL);
+	link = request_link(req, link, "source", json_get(result, "source") ? "1" : nullptr);
 	for (int i = 0; counts[i]; i++)
 		if (json_get(result, counts[i]))
 			link = request_link(req, link, counts[i],
 					    arena_int(req->a, member_int(result, counts[i])).p);
 	request_redirect(
-		req, request_link(req, link, "paused", member_bool(result, "paused") ? "1" : NULL));
+		req, request_link(req, link, "paused", member_bool(result, "paused") ? "1" : nullptr));
 }
 
 static const char *explain_rejection(struct ui_request *req, const struct evaluation *evaluation)
 {
 	const struct json *missing = evaluation->missing_variables.p
 					     ? request_parse(req, evaluation->missing_variables)
-					     : NULL;
+					     : nullptr;
 
 	if (!json_size(missing))
 		return tr(req, "The profile rejects the jobs of this batch: {reason}", "reason",
-			  evaluation->rejection.text, NULL);
+			  evaluation->rejection.text, nullptr);
 
 	const char *text = join_sentences(
 		req,
 		tr(req,
 		   "To evaluate those jobs anyway, make the variable optional or "
 		   "give it a default.",
-		   NULL),
+		   nullptr),
 		tr(req, "To test a variable, upload a few rows that have it as a batch on hold.",
-		   NULL));
+		   nullptr));
 
 	for (size_t i = json_size(missing); i-- > 0;) {
 		const struct json *one = json_item(missing, i);
@@ -202,7 +202,7 @@ static const char *explain_rejection(struct ui_request *req, const struct evalua
 					 "{n_missing} of {n_jobs} past jobs.",
 					 "name", member_str(one, "name").p, "n_missing",
 					 format_count(req, member_int(one, "n_missing")), "n_jobs",
-					 format_count(req, member_int(one, "n_jobs")), NULL),
+					 format_count(req, member_int(one, "n_jobs")), nullptr),
 				      text);
 	}
 	return text;
@@ -213,11 +213,11 @@ static const char *start_evaluation(struct ui_request *req,
 				    const struct evaluation_request *request, const char **error)
 {
 	struct profiles *profiles = request_profiles(req, request->profile, error);
-	struct evaluation evaluation = {.batch = NULL};
+	struct evaluation evaluation = {.batch = nullptr};
 	struct err err;
 
 	if (!profiles)
-		return NULL;
+		return nullptr;
 
 	const enum status status =
 		evaluation_start(req->a, req->pg, profiles, request, &evaluation, &err);
@@ -229,9 +229,9 @@ static const char *start_evaluation(struct ui_request *req,
 	else if (evaluation.n_rejected)
 		*error = explain_rejection(req, &evaluation);
 	else
-		*error = tr(req, "This batch has no finished jobs to evaluate.", NULL);
+		*error = tr(req, "This batch has no finished jobs to evaluate.", nullptr);
 	profiles_free(profiles);
-	return req->failed ? NULL : evaluation.batch;
+	return req->failed ? nullptr : evaluation.batch;
 }
 
 /* Each evaluation costs money, so a form that is submitted twice leads to the first one. The lock
@@ -243,8 +243,8 @@ static const char *start_once(struct ui_request *req, const struct evaluation_re
 	const struct json *earlier =
 		since ? request_query(req, SQL(ui_evaluate_repeated), request->baseline,
 				      request->profile, request->actor, json_str(since).p)
-		      : NULL;
-	const char *name = earlier ? json_str(earlier).p : NULL;
+		      : nullptr;
+	const char *name = earlier ? json_str(earlier).p : nullptr;
 
 	if (!name && !req->failed)
 		name = start_evaluation(req, request, error);
@@ -257,7 +257,7 @@ static void evaluate(struct ui_request *req)
 	struct evaluation_request request = {.baseline = request_batch(req, "name"),
 					     .profile = request_field(req, "profile"),
 					     .actor = req->reviewer};
-	const char *error = NULL, *name = NULL;
+	const char *error = nullptr, *name = nullptr;
 
 	if (!request.baseline || !request.profile ||
 	    str_starts(str_c(request.baseline), EVALUATION_PREFIX)) {
@@ -266,15 +266,15 @@ static void evaluate(struct ui_request *req)
 	}
 	if (!str_to_int(str_c(request_field(req, "sample")), 1, SAMPLE_MAX, &request.n_sample))
 		error = tr(req, "Enter a number of jobs from 1 to {n}.", "n",
-			   format_count(req, SAMPLE_MAX), NULL);
+			   format_count(req, SAMPLE_MAX), nullptr);
 	else if (!usd_read(str_c(request_field(req, "budget")), &request.budget_micro_usd))
-		error = tr(req, "Enter the budget in US dollars, such as 50 or 0.50.", NULL);
+		error = tr(req, "Enter the budget in US dollars, such as 50 or 0.50.", nullptr);
 	else
 		name = start_once(req, &request, &error);
 	if (name)
 		request_redirect(req, request_link(req, "/compare", "name", name));
 	else
-		respond(req, HTTP_UNPROCESSABLE, tr(req, "The evaluation did not start", NULL),
+		respond(req, HTTP_UNPROCESSABLE, tr(req, "The evaluation did not start", nullptr),
 			error);
 }
 

@@ -21,19 +21,19 @@ const char *review_status_text(struct ui_request *req, const struct job_view *vi
 	const char *verdict = member_str(view->row, "verdict").p;
 
 	if (member_bool(view->row, "is_open"))
-		return NULL;
+		return nullptr;
 	if (!verdict)
 		return translate_name(req, "closed", member_str(view->row, "closed_message").p);
 	return tr(req, translate_name(req, "decided_by", verdict), "who",
 		  member_str(view->row, "reviewer").p, "time",
-		  format_value(req, "duration", json_get(view->row, "decided_s")).p, NULL);
+		  format_value(req, "duration", json_get(view->row, "decided_s")).p, nullptr);
 }
 
 /* The critique does not apply to a reviewer's edit. */
 static const struct json *load_issues(struct ui_request *req, const struct job_view *view)
 {
 	if (job_view_is_edited(view))
-		return NULL;
+		return nullptr;
 	return request_query(req, SQL(review_issues), view->job_no);
 }
 
@@ -143,7 +143,7 @@ static struct answer put_changes(struct ui_request *req, const struct job_view *
 	json_put_bool(&req->data, "is_unrevised",
 		      revised.text.text.n > 0 &&
 			      str_eq(answer_body(&revised.text), answer_body(&view->draft)));
-	earlier_put_loop_changes(req, view, revised.text.text.p != NULL);
+	earlier_put_loop_changes(req, view, revised.text.text.p != nullptr);
 	return revised.text;
 }
 
@@ -156,7 +156,7 @@ static const char *reason_text(struct ui_request *req, const struct job_view *vi
 	const struct str reason = member_str(view->row, "stop_reason");
 	const struct json *who = str_is(reason, "no_progress")
 					 ? request_query(req, SQL(review_requester), view->job_no)
-					 : NULL;
+					 : nullptr;
 	const char *text = who ? translate_name(req, "no_progress_for", json_str(who).p)
 			       : translate_stop_reason(req, reason);
 
@@ -203,14 +203,14 @@ static void put_open(struct ui_request *req, const struct job_view *view, bool i
 	/* Without this field, closing the editor would only open a rejected edit again. */
 	request_put(req, "here",
 		    request_link(req, queue_link_to(req, view->job_no), "is_closed",
-				 is_editing && view->profile->n_tool > 0 ? "yes" : NULL));
+				 is_editing && view->profile->n_tool > 0 ? "yes" : nullptr));
 }
 
 void review_show(struct ui_request *req, int status, const struct job_view *view,
 		 const struct answer *typed, const char *notice)
 {
 	if (!member_bool(view->row, "is_review")) {
-		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such review.", NULL));
+		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such review.", nullptr));
 		return;
 	}
 	const char *closed = review_status_text(req, view);
@@ -227,7 +227,7 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 		request_page(
 			req, status, "error",
 			closed ? notice
-			       : tr(req, "This version of draftmill cannot read the job.", NULL));
+			       : tr(req, "This version of draftmill cannot read the job.", nullptr));
 		return;
 	}
 	request_put(req, "notice", notice);
@@ -239,7 +239,7 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 	json_put_bool(&req->data, "has_actions", true);
 	request_put_json(req, "review", view->row);
 	if (!closed) {
-		put_open(req, view, typed != NULL);
+		put_open(req, view, typed != nullptr);
 		request_put_json(req, "later_batches",
 				 request_query(req, SQL(review_later_batches), view->job_no));
 	}
@@ -248,7 +248,7 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 
 	const struct json *request =
 		view->job.round > 0 ? request_query(req, SQL(review_change_request), view->job_no)
-				    : NULL;
+				    : nullptr;
 	const struct answer sent_back = put_changes(req, view, request);
 
 	put_reason(req, view, request);
@@ -258,19 +258,19 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 	email_put_preview_link(req, view, queue_link_to(req, view->job_no));
 	job_view_put_request(req, view);
 	job_view_put_context(req, view);
-	request_page(req, status, "review", tr(req, "Review: {id}", "id", view->job.id.p, NULL));
+	request_page(req, status, "review", tr(req, "Review: {id}", "id", view->job.id.p, nullptr));
 }
 
 static void show_empty_queue(struct ui_request *req)
 {
 	const bool has_last = put_last(req);
 
-	put_returned(req, NULL);
+	put_returned(req, nullptr);
 	json_put_bool(&req->data, "has_actions", has_last);
 	json_put_bool(&req->data, "has_filters", queue_put_filter(req));
 	request_put_json(req, "n_decided",
 			 request_query(req, SQL(review_count_decided), req->reviewer));
-	request_page(req, HTTP_OK, "review", tr(req, "Review", NULL));
+	request_page(req, HTTP_OK, "review", tr(req, "Review", nullptr));
 }
 
 static void next_review_get(struct ui_request *req)
@@ -297,7 +297,7 @@ static void review_get(struct ui_request *req)
 	struct span span;
 
 	if (!str_to_int(str_c(job_no), 0, INT64_MAX, &(int64_t){0}))
-		job_no = NULL;
+		job_no = nullptr;
 	if (job_view_load(req, job_no, &view) && member_bool(view.row, "is_open") &&
 	    str_to_int(str_c(request_field(req, "delete")), 0, INT32_MAX, &span.at) &&
 	    str_to_int(str_c(request_field(req, "length")), 1, (int64_t)view.text.text.n - span.at,

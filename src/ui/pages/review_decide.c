@@ -52,17 +52,17 @@ void review_open(struct ui_request *req, const struct job_view *view)
 	const struct json *revoked =
 		view->profile && member_bool(view->row, "is_open")
 			? request_query(req, SQL(review_revoked), view->job_no, req->reviewer)
-			: NULL;
+			: nullptr;
 	const char *editor = member_str(revoked, "editor").p;
 	const char *why =
 		editor ? tr(req,
 			    "The edit by {who} was not approved, because a tool did not pass it.",
-			    "who", editor, NULL)
+			    "who", editor, nullptr)
 		       : translate_code(req, "refusals", member_str(revoked, "reason").p);
 	struct str value[FIELDS_MAX] = {member_str(revoked, "text")};
 
 	if (!value[0].p || request_field(req, "is_closed")) {
-		review_show(req, HTTP_OK, view, NULL, why);
+		review_show(req, HTTP_OK, view, nullptr, why);
 		return;
 	}
 	for (int i = 0; i < view->profile->n_field; i++)
@@ -107,7 +107,7 @@ void review_delete_sentence(struct ui_request *req, const struct job_view *view,
 	const struct proposal edit = with_issues(req, view, proposal_of_edit(req, view, value));
 
 	proposal_put_verdict(req, view, &edit);
-	review_show(req, HTTP_OK, view, &edit.text, NULL);
+	review_show(req, HTTP_OK, view, &edit.text, nullptr);
 }
 
 void review_check_post(struct ui_request *req)
@@ -134,7 +134,7 @@ static const char *fields_json(struct ui_request *req, const struct answer *text
 	struct buf json = BUF(PAGE_BYTES_MAX);
 	struct json_out out = {.buf = &json};
 
-	json_open(&out, NULL, '{');
+	json_open(&out, nullptr, '{');
 	for (int i = 0; i < text->n_field; i++)
 		json_put_pair(&out, text->field[i].name, field_text(&text->field[i], text->text));
 	json_close(&out, '}');
@@ -150,8 +150,8 @@ static const struct json *store(struct ui_request *req, const struct job_view *v
 	return request_query(req, SQL(review_decide), view->job_no, request_field(req, "verdict"),
 			     member_str(view->row, "draft_sha256").p, req->reviewer,
 			     request_field(req, "note"),
-			     is_edit && !has_fields ? answer_body(&p->text).p : NULL,
-			     is_edit && has_fields ? fields_json(req, &p->text) : NULL,
+			     is_edit && !has_fields ? answer_body(&p->text).p : nullptr,
+			     is_edit && has_fields ? fields_json(req, &p->text) : nullptr,
 			     proposal_override_json(req, p).p, request_field(req, "decision_id"));
 }
 
@@ -161,14 +161,14 @@ static void reject_form(struct ui_request *req, int status, struct job_view *vie
 {
 	job_view_load(req, view->job_no, view); /* it may have been decided by now */
 	if (!member_bool(view->row, "is_open")) {
-		review_show(req, HTTP_CONFLICT, view, NULL,
-			    edit ? tr(req, "Your edit was not saved.", NULL)
-				 : tr(req, "Your decision was not saved.", NULL));
+		review_show(req, HTTP_CONFLICT, view, nullptr,
+			    edit ? tr(req, "Your edit was not saved.", nullptr)
+				 : tr(req, "Your decision was not saved.", nullptr));
 		return;
 	}
 	if (edit && view->profile)
 		proposal_put_verdict(req, view, edit);
-	review_show(req, status, view, edit ? &edit->text : NULL, why);
+	review_show(req, status, view, edit ? &edit->text : nullptr, why);
 }
 
 /* Moves on to the next review if @stored, the result of store(), is a decision that stands. */
@@ -194,7 +194,7 @@ void review_decide_post(struct ui_request *req)
 {
 	enum { APPROVE, EDIT, CHECK };
 	static const char *const verdicts[] = {"approve", "edit",   "check",
-					       "reject",  "revise", NULL};
+					       "reject",  "revise", nullptr};
 	const int verdict = proposal_is_check(req)
 				    ? CHECK
 				    : str_among(str_c(request_field(req, "verdict")), verdicts);
@@ -209,12 +209,12 @@ void review_decide_post(struct ui_request *req)
 	}
 	if (!is_readable ||
 	    !str_is(member_str(view.row, "draft_no"), request_field(req, "draft_no"))) {
-		reject_form(req, HTTP_CONFLICT, &view, NULL,
+		reject_form(req, HTTP_CONFLICT, &view, nullptr,
 			    translate_name(req, "refusals", "text_mismatch"));
 		return;
 	}
 	struct proposal p = {.text = view.text};
-	const struct proposal *edit = verdict == EDIT || verdict == CHECK ? &p : NULL;
+	const struct proposal *edit = verdict == EDIT || verdict == CHECK ? &p : nullptr;
 
 	if (edit) {
 		p = with_issues(req, &view, proposal_read(req, &view));
@@ -223,7 +223,7 @@ void review_decide_post(struct ui_request *req)
 		p.has_serious_issue = review_has_serious_issue(req, &view);
 	}
 	if (verdict == CHECK) {
-		reject_form(req, HTTP_OK, &view, edit, NULL);
+		reject_form(req, HTTP_OK, &view, edit, nullptr);
 		return;
 	}
 	const char *refusal = proposal_refusal(req, &p);
@@ -247,7 +247,7 @@ void review_undo_post(struct ui_request *req)
 			!undone || str_is(member_str(undone, "reason"), "not_owner");
 
 		job_view_load(req, job_no, &view);
-		review_show(req, HTTP_CONFLICT, &view, NULL,
+		review_show(req, HTTP_CONFLICT, &view, nullptr,
 			    translate_name(req, "refusals",
 					   is_not_owner ? "not_owner" : "undo_expired"));
 	}

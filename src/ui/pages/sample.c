@@ -38,7 +38,7 @@ void sample_put_output(struct ui_request *req, const struct job_view *view, cons
 	email_put_preview_link(req, view, here);
 	job_view_put_request(req, view);
 	job_view_put_context(req, view);
-	job_view_put_output(req, view, none, NULL, view->job.standard_text, typed);
+	job_view_put_output(req, view, none, nullptr, view->job.standard_text, typed);
 	earlier_put_loop_changes(req, view, false);
 }
 
@@ -55,17 +55,17 @@ static void sample_get(struct ui_request *req)
 		has_output = job_view_load(req, json_str(json_item(waiting, i)).p, &view);
 	if (has_output)
 		sample_put_output(req, &view, request_link(req, "/sample", "job_no", view.job_no),
-				  NULL);
+				  nullptr);
 	request_put_json(req, "sample", sample);
 	json_put_bool(&req->data, "has_actions", has_output || has_last);
-	request_page(req, HTTP_OK, "sample", tr(req, "Daily sample", NULL));
+	request_page(req, HTTP_OK, "sample", tr(req, "Daily sample", nullptr));
 }
 
 static void spot_check_get(struct ui_request *req)
 {
 	request_put_json(req, "checks",
-			 request_query_params(req, SQL(sample_open_spot_checks), NULL, 0));
-	request_page(req, HTTP_OK, "spot_checks", tr(req, "Spot checks", NULL));
+			 request_query_params(req, SQL(sample_open_spot_checks), nullptr, 0));
+	request_page(req, HTTP_OK, "spot_checks", tr(req, "Spot checks", nullptr));
 }
 
 static void undo_score(struct ui_request *req)
@@ -78,7 +78,7 @@ static void undo_score(struct ui_request *req)
 		request_redirect(req, request_link(req, "/sample", "job_no", job_no));
 	else
 		request_error_page(req, HTTP_CONFLICT,
-				   tr(req, "This score cannot be undone.", NULL));
+				   tr(req, "This score cannot be undone.", nullptr));
 }
 
 static void score_post(struct ui_request *req)
@@ -99,7 +99,7 @@ static void score_post(struct ui_request *req)
 	else
 		request_error_page(req, HTTP_CONFLICT,
 				   refusal ? refusal
-					   : tr(req, "This output can no longer be scored.", NULL));
+					   : tr(req, "This output can no longer be scored.", nullptr));
 }
 
 const struct page sample_page = {

@@ -46,7 +46,7 @@ static void source_get(struct ui_request *req)
 
 	if (!job_view_load_revision(req, request_number(req, "job", INT64_MAX), &view) || no < 1 ||
 	    no > view.job.spec.n_source) {
-		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such page.", NULL));
+		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such page.", nullptr));
 		return;
 	}
 	const struct source *source = &view.job.spec.sources[no - 1];
@@ -64,7 +64,7 @@ static void source_get(struct ui_request *req)
 	json_put_int(&req->data, "previous_at", at > PART_BYTES ? at - PART_BYTES : 0);
 	json_put_int(&req->data, "next_at", end < (int64_t)source->text.n ? end : 0);
 	long_sources_put_pieces(req, &(struct page_marks){.source = source}, span_between(at, end));
-	request_page(req, HTTP_OK, "source", tr(req, "Source: {id}", "id", source->id.p, NULL));
+	request_page(req, HTTP_OK, "source", tr(req, "Source: {id}", "id", source->id.p, nullptr));
 }
 
 const struct page source_page = {

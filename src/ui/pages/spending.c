@@ -13,12 +13,12 @@ static bool read_filter(struct ui_request *req, struct spending_filter *filter)
 
 	if ((!from && request_field(req, "from")) || (!to && request_field(req, "to"))) {
 		request_error_page(req, HTTP_BAD_REQUEST,
-				   tr(req, "Give each date in the form 2026-12-31.", NULL));
+				   tr(req, "Give each date in the form 2026-12-31.", nullptr));
 		return false;
 	}
 	if (from && to && strcmp(from, to) > 0) {
 		request_error_page(req, HTTP_BAD_REQUEST,
-				   tr(req, "The start date is after the end date.", NULL));
+				   tr(req, "The start date is after the end date.", nullptr));
 		return false;
 	}
 	*filter = (struct spending_filter){.from = from,
@@ -48,10 +48,10 @@ static void spending_get(struct ui_request *req)
 	query = request_link(req, query, "batch", filter.batch);
 	query = request_link(req, query, "model", filter.model);
 	json_put_raw(&req->data, "filter", spending_filter_json(req->a, &filter));
-	request_put(req, "query", *query ? query : NULL);
+	request_put(req, "query", *query ? query : nullptr);
 	request_put_json(req, "costs", costs);
 	json_free(costs);
-	request_page(req, HTTP_OK, "spending", tr(req, "Spending", NULL));
+	request_page(req, HTTP_OK, "spending", tr(req, "Spending", nullptr));
 }
 
 static void download(struct ui_request *req)
@@ -59,7 +59,7 @@ static void download(struct ui_request *req)
 	struct spending_filter filter;
 
 	if (read_filter(req, &filter))
-		download_csv(req, "spending.csv", NULL, SQL(ui_spending_columns),
+		download_csv(req, "spending.csv", nullptr, SQL(ui_spending_columns),
 			     SQL(ui_spending_rows), spending_filter_json(req->a, &filter).p);
 }
 

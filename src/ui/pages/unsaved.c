@@ -22,17 +22,17 @@ static const char *find_obstacle(struct ui_request *req, struct job_view *view, 
 		return review_status_text(req, view);
 	if (withdrawer)
 		return tr(req, translate_name(req, "not_held", member_str(since, "withdrawal").p),
-			  "who", withdrawer, NULL);
+			  "who", withdrawer, nullptr);
 	if (reader)
-		return tr(req, "{who} has already read this output.", "who", reader, NULL);
-	return str_is(action, "edit") && req->is_operator ? job_edit_obstacle(req, view) : NULL;
+		return tr(req, "{who} has already read this output.", "who", reader, nullptr);
+	return str_is(action, "edit") && req->is_operator ? job_edit_obstacle(req, view) : nullptr;
 }
 
 static void unsaved_get(struct ui_request *req)
 {
 	const char *job_no = request_number(req, "job_no", INT64_MAX);
 	const struct str action = str_c(request_field(req, "action"));
-	const char *sender = request_field(req, "is_sent") ? req->reviewer : NULL;
+	const char *sender = request_field(req, "is_sent") ? req->reviewer : nullptr;
 	struct job_view view;
 
 	job_view_load(req, job_no, &view);
@@ -52,7 +52,7 @@ static void unsaved_get(struct ui_request *req)
 		return;
 	}
 	const char *obstacle =
-		member_bool(since, "has_acted") ? NULL : find_obstacle(req, &view, action, since);
+		member_bool(since, "has_acted") ? nullptr : find_obstacle(req, &view, action, since);
 
 	if (!obstacle)
 		return;

@@ -91,7 +91,7 @@ static const char *missing_key(const struct permit *p)
 	for (int role = 0; profile && role < N_ROLES; role++)
 		if (profile_has_role(profile, role) && !(service && service->missing_key))
 			service = service_of(p->gates->services, &profile->model[role]);
-	return service ? service->missing_key : NULL;
+	return service ? service->missing_key : nullptr;
 }
 
 static bool has_keys(struct permit *p)
@@ -276,7 +276,7 @@ static void slot_granted(void *owner)
 {
 	struct permit *p = owner;
 
-	p->slot_wait = NULL;
+	p->slot_wait = nullptr;
 	p->slot_wait_ms = clock_mono_ms() - p->slot_wait_ms;
 	note_slot(p);
 	p->events->wake(p->owner);
@@ -287,7 +287,7 @@ static struct verdict wait_for_slot(struct permit *p)
 	const struct lane *lane = p->request->lane;
 
 	p->slot_wait_ms = clock_mono_ms();
-	p->slot_wait = limit_wait(p->service->limit, lane ? lane_requester(lane) : NULL, &p->claim,
+	p->slot_wait = limit_wait(p->service->limit, lane ? lane_requester(lane) : nullptr, &p->claim,
 				  slot_granted, p);
 	return wait;
 }
@@ -369,14 +369,14 @@ struct verdict admit(struct permit *p)
 	if (p->state >= PERMIT_OPEN || p->slot_wait)
 		BUG("a request is admitted twice");
 	timer_close(p->timer);
-	p->timer = NULL;
+	p->timer = nullptr;
 
 	const struct verdict verdict = pass_gates(p, N_GATES);
 	if (verdict.kind == VERDICT_GO) {
 		open_permit(p);
 		return verdict;
 	}
-	return_slot(p, NULL); /* it waited for one, and now an earlier gate holds it */
+	return_slot(p, nullptr); /* it waited for one, and now an earlier gate holds it */
 	p->state = verdict.kind == VERDICT_WAIT ? PERMIT_WAITING : PERMIT_CLOSED;
 	return verdict;
 }
@@ -483,8 +483,8 @@ int64_t permit_close(struct permit *p, const struct response *response)
 	spend_settle(&p->money, charged);
 	p->gates->bytes -= p->bytes;
 
-	p->timer = NULL;
-	p->slot_wait = NULL;
+	p->timer = nullptr;
+	p->slot_wait = nullptr;
 	p->bytes = 0;
 	p->state = PERMIT_CLOSED;
 	return charged;

@@ -145,7 +145,7 @@ static void raise_alert(const struct route *route, const char *why, enum respons
 	circuit->is_unavailable = true;
 	circuit->is_key_rejected = probe_blames_key(class, http_status);
 	struct arena *a = arena_new();
-	const struct str key = circuit->is_key_rejected ? key_setting(a, circuit) : str_c(NULL);
+	const struct str key = circuit->is_key_rejected ? key_setting(a, circuit) : str_c(nullptr);
 	const struct str setting =
 		key.p ? key : probe_setting(a, &route->probe, class, http_status, detail);
 	const bool is_key = class == RESPONSE_credentials ||
@@ -213,7 +213,7 @@ static struct str outage_of(struct str lines, struct str name)
 	while (str_part(&lines, "\n", &line))
 		if (str_part(&line, "\t", &first) && str_eq(first, name))
 			return line;
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 void health_set_batch_api_outages(struct health *health, struct str lines)
@@ -223,7 +223,7 @@ void health_set_batch_api_outages(struct health *health, struct str lines)
 		const struct str error = outage_of(lines, circuit->service->model->name);
 		const bool had_outage = circuit->has_batch_api_outage;
 
-		circuit->has_batch_api_outage = error.p != NULL;
+		circuit->has_batch_api_outage = error.p != nullptr;
 		if (error.p)
 			raise_batch_api_alert(circuit, error);
 		else if (had_outage)
@@ -279,7 +279,7 @@ static void judge_streak(const struct route *route, struct streaks *streaks, str
 				route,
 				"ten jobs failed in a row; `draftmill show --full JOB` has each "
 				"response",
-				f->class, f->http_status, str_c(NULL));
+				f->class, f->http_status, str_c(nullptr));
 	} else if (retry_rate_is_outage(error_rate_of(&route->circuit->errors))) {
 		f->n_failed_trials = 0;
 	} else if (f->n_failed_trials >= FAILED_TRIALS_MAX) {
@@ -369,7 +369,7 @@ static void watch_filter(struct route *route)
 	route_keep(route);
 	if (f->n_probes && !streaks->blocked.n_in_flight)
 		raise_alert(route, "a filter blocked ten jobs in a row, and then the probe",
-			    f->class, f->http_status, str_c(NULL));
+			    f->class, f->http_status, str_c(nullptr));
 	if (!f->awaits_probe && clock_mono_ms() >= f->probe_mono_ms) {
 		f->awaits_probe = true;
 		route_request_probe(route, 0);
@@ -526,7 +526,7 @@ bool health_refuses(struct health *health, struct service *service, struct reque
 		return true;
 	}
 	own->needs_probe = false;
-	own->is_trial = streak != NULL;
+	own->is_trial = streak != nullptr;
 	if (streak)
 		streak_schedule_trial(streaks, streak, kind);
 	return false;

@@ -68,7 +68,7 @@ static struct batch *find_batch(const struct lanes *all, struct str name)
 {
 	struct batch *const *found = tfind(&(struct batch){.name = name}, &all->by_name, by_name);
 
-	return found ? *found : NULL;
+	return found ? *found : nullptr;
 }
 
 /* Creates the batch if it does not exist. */
@@ -113,7 +113,7 @@ void lanes_set_batches(struct lanes *all, const struct watched_batch *watched, i
 
 enum batch_hold lanes_hold(const struct lanes *all, struct str name)
 {
-	const struct batch *batch = name.p ? find_batch(all, name) : NULL;
+	const struct batch *batch = name.p ? find_batch(all, name) : nullptr;
 
 	return batch ? batch->hold : HOLD_NONE;
 }
@@ -135,7 +135,7 @@ struct lanes *lanes_new(const struct settings *settings)
 
 void lanes_free(struct lanes *all)
 {
-	lanes_set_batches(all, NULL, 0); /* frees the watched batches */
+	lanes_set_batches(all, nullptr, 0); /* frees the watched batches */
 	free(all);
 }
 
@@ -207,7 +207,7 @@ void lane_leave(struct request *request, bool has_ended)
 
 	if (!lane)
 		return;
-	request->lane = NULL;
+	request->lane = nullptr;
 	lane->n_admitted -= request->is_admitted;
 	lane->all->n_admitted -= request->is_admitted;
 	lane->all->large_bytes -= request->is_admitted ? request->large_bytes : 0;
@@ -233,7 +233,7 @@ struct park_key lane_key(const struct request *request)
 	const bool is_paused = lane_state(request) == BATCH_PAUSED;
 
 	return (struct park_key){.reason = is_paused ? PARK_pause : PARK_turn,
-				 .batch = batch->name.n ? batch->name : str_c(NULL),
+				 .batch = batch->name.n ? batch->name : str_c(nullptr),
 				 .variant =
 					 request->large_bytes ? LARGE_VARIANT : lane->tenant_group,
 				 .rank = lane->requester.rank};

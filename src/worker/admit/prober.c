@@ -28,7 +28,7 @@ struct probing {
 
 static void probing_free(struct probing *p)
 {
-	permit_close(&p->permit, NULL);
+	permit_close(&p->permit, nullptr);
 	LIST_REMOVE(p, link);
 	arena_free(p->arena);
 }

@@ -60,12 +60,12 @@ struct route *routes_find(const struct routes *routes, const struct request *req
 	struct route *route;
 
 	if (LIST_EMPTY(routes))
-		return NULL;
+		return nullptr;
 	const struct route_parameters parameters = parameters_of(request);
 	LIST_FOREACH(route, routes, link)
 		if (memcmp(&route->parameters, &parameters, sizeof(parameters)) == 0)
 			return route;
-	return NULL;
+	return nullptr;
 }
 
 struct route *routes_add(struct routes *routes, const struct service *service,
@@ -135,7 +135,7 @@ void route_set_payer(struct route *route, struct str batch)
 
 struct str route_payer(const struct route *route)
 {
-	return route->payer.n ? buf_view(&route->payer) : str_c(NULL);
+	return route->payer.n ? buf_view(&route->payer) : str_c(nullptr);
 }
 
 void route_cover(struct route *route, const struct request *request)

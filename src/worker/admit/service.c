@@ -94,7 +94,7 @@ struct service *service_of(struct services *all, const struct model *m)
 		if (str_eq(own->name, m->name) && model_has_same_id(own, m) && own->api == m->api)
 			return &all->model[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* All models of a provider share one credential. */

@@ -140,7 +140,7 @@ static void leave_queue(struct reservation *res)
 {
 	if (res->queue)
 		TAILQ_REMOVE(res->queue, res, link);
-	res->queue = NULL;
+	res->queue = nullptr;
 }
 
 static void join_queue(struct reservations *queue, struct reservation *res, bool goes_first)
@@ -451,7 +451,7 @@ struct spend *spend_new(struct reactor *reactor, struct trail *trail, struct met
 
 	spend->trail = trail;
 	spend->metrics = metrics;
-	spend->day = grant_new(spend, str_c(NULL));
+	spend->day = grant_new(spend, str_c(nullptr));
 	TAILQ_INIT(&spend->waiting);
 	spend->tick = timer_new(reactor, tick, spend);
 	timer_start(spend->tick, TICK_MS, TICK_MS);

@@ -39,7 +39,7 @@ static struct streak *find(struct streaks *streaks, struct str batch)
 	const struct streak wanted = {.batch = batch.p ? batch : STR_OF("")};
 	struct streak *const *found = tfind(&wanted, &streaks->by_batch, by_batch);
 
-	return found ? *found : NULL;
+	return found ? *found : nullptr;
 }
 
 /* Creates the streak if it does not exist. */
@@ -260,7 +260,7 @@ struct streak *streaks_holding(struct streaks *streaks, struct str batch)
 	struct streak *streak = find(streaks, batch);
 	if (streak && streak->failures.long_since_ms)
 		return streak;
-	return streaks_are_blocked(streaks) ? &streaks->blocked : NULL;
+	return streaks_are_blocked(streaks) ? &streaks->blocked : nullptr;
 }
 
 bool streak_suspects_model(const struct streaks *streaks, const struct streak *streak)

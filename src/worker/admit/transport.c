@@ -9,7 +9,7 @@
 
 static void deliver(struct exchange *x, const struct reply *reply)
 {
-	x->in_flight = NULL;
+	x->in_flight = nullptr;
 	x->replied(x->owner, reply);
 }
 
@@ -38,7 +38,7 @@ static void http_send(struct exchange *x, struct buf *body)
 static void http_cancel(struct exchange *x)
 {
 	client_drop(x->in_flight);
-	x->in_flight = NULL;
+	x->in_flight = nullptr;
 }
 
 const struct transport http_transport = {.send = http_send, .cancel = http_cancel};
@@ -90,7 +90,7 @@ static void tool_cancel(struct exchange *x)
 
 	child_cancel(process->child);
 	arena_free(process->arena);
-	x->in_flight = NULL;
+	x->in_flight = nullptr;
 }
 
 const struct transport tool_transport = {.send = tool_send, .cancel = tool_cancel};

@@ -96,7 +96,7 @@ static struct str take_word(struct str *text)
 {
 	struct str word;
 
-	return str_part(text, " ", &word) && word.n && !str_is(word, "-") ? word : str_c(NULL);
+	return str_part(text, " ", &word) && word.n && !str_is(word, "-") ? word : str_c(nullptr);
 }
 
 static void report(struct collector *c, const char *event, int64_t count, struct str detail)
@@ -124,7 +124,7 @@ static void report(struct collector *c, const char *event, int64_t count, struct
 static bool has_failed(struct collector *c, const struct batch_reply *reply)
 {
 	if (reply->status == BATCH_NOT_FOUND)
-		report(c, "missing", 0, str_c(NULL));
+		report(c, "missing", 0, str_c(nullptr));
 	else if (reply->status != BATCH_OK)
 		report(c, "error", 0, reply->detail);
 	return reply->status != BATCH_OK;
@@ -146,7 +146,7 @@ static void page_read(struct collector *c, const struct batch_reply *unused)
 	if (c->scan.n_in_page)
 		coordinator_read_batch_requests(c->coordinator, &c->batch, c->scan.last_job_no);
 	else
-		c->scan.then(c, NULL);
+		c->scan.then(c, nullptr);
 }
 
 static void read_requests(struct collector *c, request_fn *each, step_fn *then)
@@ -163,7 +163,7 @@ static void created(struct collector *c, const struct batch_reply *reply)
 	failpoint("batch_created", c->batch.batch);
 	c->info.id = arena_str(c->arena, reply->info.id);
 	if (reply->status == BATCH_OK)
-		report(c, "created", 0, str_c(NULL));
+		report(c, "created", 0, str_c(nullptr));
 	else if (reply->status == BATCH_UNKNOWN)
 		report(c, "error", 0, reply->detail);
 	else
@@ -186,7 +186,7 @@ static void ask_to_create(struct collector *c, int64_t n_rows)
 {
 	c->is_creating = true;
 	c->next = create;
-	report(c, "sending", n_rows, str_c(NULL));
+	report(c, "sending", n_rows, str_c(nullptr));
 }
 
 /* A failed upload returns the calls, so that they hold no money and can go live in time. */
@@ -213,7 +213,7 @@ static void add_request(struct collector *c, int64_t job_no, struct str request)
 static void upload(struct collector *c, const struct batch_reply *unused)
 {
 	if (!c->scan.n_rows) { /* all its jobs have ended */
-		report(c, "sending", 0, str_c(NULL));
+		report(c, "sending", 0, str_c(nullptr));
 		return;
 	}
 	c->next = uploaded;
@@ -241,7 +241,7 @@ static void send_gathered(struct collector *c)
 	} else if (c->batch.claim_no > 1) {
 		/* An earlier claim may have left an upload, which only closing it can find and
 		 * delete. Its calls go into the next provider batch. */
-		report(c, "sending", 0, str_c(NULL));
+		report(c, "sending", 0, str_c(nullptr));
 	} else {
 		batch_begin(c->session);
 		read_requests(c, add_request, upload);
@@ -255,7 +255,7 @@ static void found(struct collector *c, const struct batch_reply *reply)
 	if (has_failed(c, reply))
 		return;
 	c->info.id = arena_str(c->arena, reply->info.id);
-	report(c, reply->info.is_guess ? "guessed" : "created", 0, str_c(NULL));
+	report(c, reply->info.is_guess ? "guessed" : "created", 0, str_c(nullptr));
 }
 
 static void find(struct collector *c)
@@ -332,7 +332,7 @@ static struct batch_result result_of(const struct collector *c, struct arena *a,
 	if (call)
 		cost_check_usage(a, call->n_bytes, call->max_output_tokens, &response);
 	response.provider_batch = c->info.id;
-	const int64_t cost = cost_billed_micro_usd(NULL, c->model, &response, c->batch.sent_ms);
+	const int64_t cost = cost_billed_micro_usd(nullptr, c->model, &response, c->batch.sent_ms);
 
 	result.cost_micro_usd = cost < 0 ? ROW_NULL : cost;
 	return result;
@@ -415,7 +415,7 @@ static void downloaded(struct collector *c, const struct batch_reply *reply)
 	if (reply->status != BATCH_OK)
 		c->detail = arena_str(c->arena, reply->detail);
 	c->next = store_page;
-	store_page(c, NULL);
+	store_page(c, nullptr);
 }
 
 static void download(struct collector *c, const struct batch_reply *unused)
@@ -438,7 +438,7 @@ static void note_request(struct collector *c, int64_t job_no, struct str request
 static void canceled(struct collector *c, const struct batch_reply *reply)
 {
 	if (!has_failed(c, reply))
-		report(c, "pending", 0, str_c(NULL));
+		report(c, "pending", 0, str_c(nullptr));
 }
 
 static void polled(struct collector *c, const struct batch_reply *reply)
@@ -462,7 +462,7 @@ static void polled(struct collector *c, const struct batch_reply *reply)
 		c->next = canceled;
 		batch_cancel(c->session, c->info.id);
 	} else {
-		report(c, "pending", info->phase != BATCH_VALIDATING, str_c(NULL));
+		report(c, "pending", info->phase != BATCH_VALIDATING, str_c(nullptr));
 	}
 }
 
@@ -471,7 +471,7 @@ static void polled(struct collector *c, const struct batch_reply *reply)
 static void deleted(struct collector *c, const struct batch_reply *reply)
 {
 	if (!has_failed(c, reply))
-		report(c, "deleted", 0, str_c(NULL));
+		report(c, "deleted", 0, str_c(nullptr));
 }
 
 static void delete_copies(struct collector *c, const struct batch_reply *found_upload)
@@ -572,15 +572,15 @@ static void on_proceed(void *owner, int n_read)
 	struct collector *c = owner;
 
 	c->scan.n_in_page = n_read;
-	c->next(c, NULL);
+	c->next(c, nullptr);
 }
 
 static void end_claim(struct collector *c)
 {
 	batch_session_free(c->session);
 	arena_free(c->arena);
-	c->session = NULL;
-	c->arena = NULL;
+	c->session = nullptr;
+	c->arena = nullptr;
 	c->is_working = c->is_creating = false;
 }
 

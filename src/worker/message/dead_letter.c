@@ -37,22 +37,22 @@ static struct str headers_json(struct arena *a, const struct record *m)
 	struct json_out o = {.buf = &text};
 	struct str json;
 
-	json_open(&o, NULL, '[');
+	json_open(&o, nullptr, '[');
 	for (int i = 0; i < m->n_header; i++) {
 		const struct header *h = &m->header[i];
 
-		json_open(&o, NULL, '[');
-		json_put_str(&o, NULL, h->key);
+		json_open(&o, nullptr, '[');
+		json_put_str(&o, nullptr, h->key);
 		buf_clear(&hex);
 		buf_hex(&hex, h->value.p, h->value.n);
-		json_put_str(&o, NULL, h->value.p ? buf_view(&hex) : str_c(NULL));
+		json_put_str(&o, nullptr, h->value.p ? buf_view(&hex) : str_c(nullptr));
 		json_close(&o, ']');
 	}
 	json_close(&o, ']');
-	json = text.full ? str_c(NULL) : arena_str(a, buf_view(&text));
+	json = text.full ? str_c(nullptr) : arena_str(a, buf_view(&text));
 	buf_release(&text);
 	buf_release(&hex);
-	return m->n_header ? json : str_c(NULL);
+	return m->n_header ? json : str_c(nullptr);
 }
 
 static void fill_row(struct letter *letter, const struct bad_message *bad, int64_t number)
@@ -90,7 +90,7 @@ static void fill_row(struct letter *letter, const struct bad_message *bad, int64
 	sha256(row->value, row->value_sha);
 	arc4random_buf(row->salt, SALT_BYTES);
 	row_seal(&dead_letter_table, row, row->salt, row->seal);
-	row_digest(&dead_letter_table, row, NULL, row->hash);
+	row_digest(&dead_letter_table, row, nullptr, row->hash);
 }
 
 static void fill_event(struct letter *letter)

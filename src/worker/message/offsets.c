@@ -93,7 +93,7 @@ void offsets_settle(struct offsets *offsets, const struct record *m)
 	const struct open_record key = {m->offset, (uintptr_t)m->mapping};
 	struct partition *p = find(offsets, m->topic, m->partition);
 	struct open_record *at =
-		p && p->n ? bsearch(&key, p->open, p->n, sizeof(key), in_order) : NULL;
+		p && p->n ? bsearch(&key, p->open, p->n, sizeof(key), in_order) : nullptr;
 
 	if (!at)
 		return;

@@ -95,18 +95,18 @@ static struct str unhex(struct arena *a, const struct json *text)
 	struct str hex;
 
 	if (json_kind(text) != JSON_STRING)
-		return str_c(NULL);
+		return str_c(nullptr);
 	hex = json_str(text);
 	bytes = arena_alloc(a, hex.n / 2 + 1);
 	if (!hex_read(hex, bytes, hex.n / 2))
-		return str_c(NULL);
+		return str_c(nullptr);
 	return (struct str){(const char *)bytes, hex.n / 2};
 }
 
 /* Restores the message's headers from the row's JSON: [[key, hex of the value or null], ...]. */
 static void received_headers(struct event *e, struct str stored)
 {
-	struct json *doc = NULL;
+	struct json *doc = nullptr;
 	struct err err;
 	size_t n = 0;
 
@@ -180,12 +180,12 @@ static bool shrink_dead_letter(struct event *e)
 		return false;
 	if (e->value.p) {
 		add_header(e, "value_omitted", STR_OF("true"));
-		e->value = str_c(NULL);
+		e->value = str_c(nullptr);
 		return true;
 	}
 	if (!e->row.key.p && !e->n_received)
 		return false;
-	e->row.key = str_c(NULL);
+	e->row.key = str_c(nullptr);
 	e->header += e->n_received;
 	e->n_header -= e->n_received;
 	e->n_received = 0;
@@ -282,7 +282,7 @@ static void on_delivered(void *owner, void *cookie, enum status s, const char *r
 					.partition = partition,
 					.offset = offset,
 					.at_ms = clock_unix_ms()};
-		row_digest(&sent_table, &sent, NULL, sent.hash);
+		row_digest(&sent_table, &sent, nullptr, sent.hash);
 		trail_sent(p->trail, &sent);
 		metrics_observe(p->metrics, stage_seconds, clock_mono_ms() - e->since_mono_ms,
 				STAGE_publish);
@@ -376,7 +376,7 @@ int publisher_count(const struct publisher *p)
 
 int64_t publisher_oldest_ms(const struct publisher *p)
 {
-	const struct event *e, *oldest = NULL;
+	const struct event *e, *oldest = nullptr;
 
 	LIST_FOREACH(e, &p->all, link) /* newest first */
 		oldest = e;

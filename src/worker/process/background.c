@@ -16,14 +16,14 @@ static void *run_task(void *owner)
 	struct background *t = owner;
 
 	t->task(t->settings, t->name, &t->must_stop);
-	return NULL;
+	return nullptr;
 }
 
 bool background_is_busy(struct worker *w)
 {
 	struct background *t = &w->background;
 
-	if (t->is_started && pthread_tryjoin_np(t->thread, NULL) == 0)
+	if (t->is_started && pthread_tryjoin_np(t->thread, nullptr) == 0)
 		t->is_started = false;
 	return t->is_started;
 }
@@ -43,9 +43,9 @@ void background_tick(struct worker *w)
 	/* The thread inherits a full mask, so signals go to the event loop. */
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &previous);
-	const int error_no = pthread_create(&t->thread, NULL, run_task, t);
+	const int error_no = pthread_create(&t->thread, nullptr, run_task, t);
 
-	pthread_sigmask(SIG_SETMASK, &previous, NULL);
+	pthread_sigmask(SIG_SETMASK, &previous, nullptr);
 	t->is_started = error_no == 0;
 	if (error_no)
 		log_warn("rerun_failed", L_STR("reason", strerror(error_no)));

@@ -62,7 +62,7 @@ static enum status map(struct crash_note *note, const char *path, struct err *er
 		error_no = posix_fallocate(note->fd, 0,
 					   sizeof(struct contents)); /* leaves errno alone */
 	if (!error_no) {
-		note->mapped = mmap(NULL, sizeof(struct contents), PROT_READ | PROT_WRITE,
+		note->mapped = mmap(nullptr, sizeof(struct contents), PROT_READ | PROT_WRITE,
 				    MAP_SHARED, note->fd, 0);
 		error_no = note->mapped == MAP_FAILED ? errno : 0;
 	}

@@ -44,7 +44,7 @@ static void restart(void)
 
 	signal(SIGVTALRM, SIG_IGN);
 	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
+	sigprocmask(SIG_SETMASK, &none, nullptr);
 	close_range(STDERR_FILENO + 1, UINT_MAX, 0);
 	execv(guard.program, (char *const *)guard.argv);
 }
@@ -52,7 +52,7 @@ static void restart(void)
 [[noreturn]] void lease_guard_exit(void)
 {
 	if (guard.note) {
-		crash_note_set(guard.note, NULL, 0); /* an interrupted job is not the cause */
+		crash_note_set(guard.note, nullptr, 0); /* an interrupted job is not the cause */
 		if (crash_note_has_stall(guard.note) && guard.argv)
 			restart();
 	}
@@ -126,12 +126,12 @@ void lease_guard_start(struct crash_note *note, int64_t lease_timeout_ms)
 	signal(SIGCONT, on_continue);
 	signal(SIGVTALRM, on_sample);
 	if (timer_create(CLOCK_THREAD_CPUTIME_ID, &event, &sampler) != 0 ||
-	    timer_settime(sampler, 0, &(struct itimerspec){interval, interval}, NULL) != 0)
+	    timer_settime(sampler, 0, &(struct itimerspec){interval, interval}, nullptr) != 0)
 		log_warn("stalls_not_detected", L_STR("reason", strerror(errno)));
 }
 
 void lease_guard_stop(void)
 {
-	guard.note = NULL;
+	guard.note = nullptr;
 	arena_free(guard.arena);
 }

@@ -19,7 +19,7 @@ enum { BROKER_TIMEOUT_MS = 5000 };
 bool preflight_database(const struct settings *settings, struct diagnostics *errors)
 {
 	const char *conninfo = settings->database_conninfo;
-	struct pg *pg = NULL;
+	struct pg *pg = nullptr;
 	struct err err;
 
 	/* In a local project, commands connect as the owner, but the worker does not. */
@@ -28,11 +28,11 @@ bool preflight_database(const struct settings *settings, struct diagnostics *err
 	const enum status status = pg_connect(conninfo, "draftmill-check", &pg, &err);
 
 	if (status == ST_DOWN && settings->servers == SERVERS_LOCAL)
-		diagnostics_add(errors, NULL,
+		diagnostics_add(errors, nullptr,
 				"this project's servers are not running; start them with "
 				"`draftmill local` in another terminal");
 	else if (status == ST_DOWN && settings->servers == SERVERS_DEFAULT)
-		diagnostics_add(errors, NULL,
+		diagnostics_add(errors, nullptr,
 				"no servers are set, and none is running; run `draftmill local` in "
 				"another terminal, or set database.conninfo and kafka.brokers");
 	else if (status != ST_OK)
@@ -43,14 +43,14 @@ bool preflight_database(const struct settings *settings, struct diagnostics *err
 		 startup_check_privileges(pg, &err) != ST_OK ||
 		 startup_check_simulation(pg, settings->simulator_url, &err) != ST_OK)
 		diagnostics_add(errors, "database", "%s", err.text);
-	const bool is_reachable = pg != NULL;
+	const bool is_reachable = pg != nullptr;
 	pg_free(pg);
 	return is_reachable;
 }
 
 void preflight_durability(const struct settings *settings, struct diagnostics *notes)
 {
-	struct pg *pg = NULL;
+	struct pg *pg = nullptr;
 	struct err err;
 
 	if (pg_connect(settings->database_conninfo, "draftmill-check", &pg, &err) != ST_OK ||
@@ -61,7 +61,7 @@ void preflight_durability(const struct settings *settings, struct diagnostics *n
 
 static enum status check_database(const struct settings *s, struct err *err)
 {
-	struct pg *pg = NULL;
+	struct pg *pg = nullptr;
 	enum status status = pg_connect(s->database_conninfo, "draftmill-start", &pg, err);
 
 	if (status == ST_OK)
@@ -84,7 +84,7 @@ void preflight_options(const struct settings *s, struct diagnostics *notes)
 
 	for (int i = 0; i < s->n_kafka_option; i++)
 		if (kafka_option_bug(&s->kafka_option[i], &err))
-			diagnostics_add(notes, NULL, "%s", err.text);
+			diagnostics_add(notes, nullptr, "%s", err.text);
 }
 
 static void log_note(void *owner, const struct err *note)
@@ -148,7 +148,7 @@ static enum status check_cluster(const struct settings *s, struct cluster *clust
 		if (topics_error(settings_topics(s), &need[i], topic[i].state, err))
 			diagnostics_add(errors, "broker", "%s", err->text);
 	}
-	enum status status = cluster_committed(cluster, s->kafka_group, NULL, 0, err);
+	enum status status = cluster_committed(cluster, s->kafka_group, nullptr, 0, err);
 	if (status == ST_INVALID)
 		topics_group_error(settings_topics(s), err);
 	return status;
@@ -158,9 +158,9 @@ static enum status check_cluster(const struct settings *s, struct cluster *clust
 static enum status check_producer(const struct settings *s, struct err *err)
 {
 	struct reactor *reactor = reactor_new();
-	struct producer *producer = NULL;
+	struct producer *producer = nullptr;
 	enum status status = producer_open(reactor, s->kafka_brokers, s->kafka_option,
-					   s->n_kafka_option, NULL, NULL, &producer, err);
+					   s->n_kafka_option, nullptr, nullptr, &producer, err);
 
 	producer_free(producer);
 	reactor_free(reactor);
@@ -169,8 +169,8 @@ static enum status check_producer(const struct settings *s, struct err *err)
 
 const struct topic *preflight_broker(const struct settings *s, struct diagnostics *errors)
 {
-	const struct topic *topics = NULL;
-	struct cluster *cluster = NULL;
+	const struct topic *topics = nullptr;
+	struct cluster *cluster = nullptr;
 	const char *id;
 	struct err err;
 
@@ -222,7 +222,7 @@ void preflight_tools(const struct settings *s, const struct profiles *profiles,
 enum status preflight_start(const struct settings *s, const struct profiles *profiles,
 			    struct err *err)
 {
-	struct diagnostics errors = {.report = NULL};
+	struct diagnostics errors = {.report = nullptr};
 
 	profiles_check_mappings(profiles, &errors);
 	preflight_tools(s, profiles, &errors);

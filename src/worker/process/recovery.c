@@ -42,7 +42,7 @@ static void add_name(struct batch_names *names, struct str name)
 	    tfind(name.p, &names->seen, by_name))
 		return;
 	mem_must(tsearch(mem_must(strdup(name.p)), &names->seen, by_name));
-	json_put_str(&names->array, NULL, name);
+	json_put_str(&names->array, nullptr, name);
 }
 
 static void take_record(void *owner, const struct record *record)
@@ -80,7 +80,7 @@ static enum status find_unread(const struct recovery *r, const char *const *topi
 			       struct unread *out, struct err *err)
 {
 	const struct settings *s = r->settings;
-	struct intake_offset *stored = NULL;
+	struct intake_offset *stored = nullptr;
 	int n_stored = 0;
 	enum status status =
 		cluster_ends(r->cluster, topic, n_topic, r->arena, &out->partition, &out->n, err);
@@ -141,9 +141,9 @@ static const char *topic_ends(const struct recovery *r, const struct unread *unr
 	struct buf json = BUF(NAMES_BYTES_MAX);
 	struct json_out o = {.buf = &json};
 
-	json_open(&o, NULL, '[');
+	json_open(&o, nullptr, '[');
 	for (int i = 0; i < unread->n; i++) {
-		json_open(&o, NULL, '{');
+		json_open(&o, nullptr, '{');
 		json_put_str(&o, "topic", unread->partition[i].topic);
 		json_put_int(&o, "partition", unread->partition[i].partition);
 		json_put_int(&o, "end", unread->partition[i].end);
@@ -165,7 +165,7 @@ static enum status pause_batches(const struct recovery *r, const struct epoch *e
 	log_error("commits_lost", L_STRN("reason", epoch->loss),
 		  L_STR("hint", "running batches pause, because jobs may be paid for again; "
 				"`draftmill verify --results` lists the affected jobs"));
-	json_open(&names.array, NULL, '[');
+	json_open(&names.array, nullptr, '[');
 	if (status == ST_OK)
 		status = cluster_read(r->cluster, unread.partition, unread.n, take_record, &names,
 				      err);

@@ -43,14 +43,14 @@ void shutdown_close_work(struct worker *w)
 	dead_letters_free(w->dead_letters);
 	runs_free(w->runs);
 	spend_free(w->spend);
-	w->spend = NULL;
-	w->monitor = NULL;
-	w->reviews = NULL;
-	w->collector = NULL;
-	w->publisher = NULL;
-	w->trail = NULL;
-	w->dead_letters = NULL;
-	w->runs = NULL;
+	w->spend = nullptr;
+	w->monitor = nullptr;
+	w->reviews = nullptr;
+	w->collector = nullptr;
+	w->publisher = nullptr;
+	w->trail = nullptr;
+	w->dead_letters = nullptr;
+	w->runs = nullptr;
 }
 
 static void end_loop(void *owner)

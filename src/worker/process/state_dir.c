@@ -26,7 +26,7 @@ const char *state_dir_error(const struct stat *file)
 		return "is not a regular file; remove it";
 	if (S_ISREG(file->st_mode) && file->st_nlink > 1)
 		return "has a second hard link; remove it";
-	return file->st_mode & (S_IWGRP | S_IWOTH) ? writable : NULL;
+	return file->st_mode & (S_IWGRP | S_IWOTH) ? writable : nullptr;
 }
 
 static const char *ancestor_error(const struct stat *file, uid_t root)
@@ -38,7 +38,7 @@ static const char *ancestor_error(const struct stat *file, uid_t root)
 		return foreign;
 	if (S_ISDIR(file->st_mode) && (file->st_mode & others) && !(file->st_mode & S_ISVTX))
 		return writable;
-	return NULL;
+	return nullptr;
 }
 
 static enum status failed(const char *path, int error_no, struct err *err)
@@ -114,9 +114,9 @@ static enum status check_contents(DIR *dir, const char *path, struct err *err)
 enum status state_dir_open(const char *path, DIR **out, struct err *err)
 {
 	struct arena *a = arena_new();
-	const char *real = NULL;
-	DIR *dir = NULL;
-	enum status status = walk(a, path, out != NULL, &real, err);
+	const char *real = nullptr;
+	DIR *dir = nullptr;
+	enum status status = walk(a, path, out != nullptr, &real, err);
 
 	if (real) {
 		dir = opendir(real);
@@ -134,5 +134,5 @@ enum status state_dir_open(const char *path, DIR **out, struct err *err)
 
 enum status state_dir_check(const char *path, struct err *err)
 {
-	return state_dir_open(path, NULL, err);
+	return state_dir_open(path, nullptr, err);
 }

@@ -109,7 +109,7 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 	struct worker *w = owner;
 
 	for (int i = 0; i < rows->n_event; i++)
-		publisher_add(w->publisher, &rows->event[i], NULL);
+		publisher_add(w->publisher, &rows->event[i], nullptr);
 }
 
 static void bad_message(void *owner, const struct bad_message *bad)
@@ -323,7 +323,7 @@ static bool in_memory(void *owner, int64_t job_no, struct str kind)
 static enum status query_cluster(struct worker *w, struct err *err)
 {
 	const struct settings *s = w->settings;
-	struct cluster *cluster = NULL;
+	struct cluster *cluster = nullptr;
 	const char *id;
 	enum status status = cluster_open(s->kafka_brokers, s->kafka_option, s->n_kafka_option,
 					  CLUSTER_WAIT_MS, &cluster, err);
@@ -433,7 +433,7 @@ enum status connect_parts(struct worker *w, struct err *err)
 	w->metrics = metrics_new(w->settings);
 	w->tracer = tracer_open(w->reactor, w->settings, w->metrics);
 	w->observers[0] = (struct observer){&metrics_observer, w->metrics};
-	w->observers[1] = (struct observer){&log_observer, NULL};
+	w->observers[1] = (struct observer){&log_observer, nullptr};
 	w->observers[2] = tracer_observer(w->tracer);
 	w->trail = trail_open(w->reactor, w->settings->database_conninfo, &trail_events, w);
 	trail_set_capacity(w->trail, w->settings->max_in_flight);

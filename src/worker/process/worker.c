@@ -159,7 +159,7 @@ static void run_until_shutdown(struct worker *w)
 		 L_STR("cluster", w->cluster));
 	reactor_run(w->reactor);
 	tracer_close(w->tracer); /* last, so that no job waits for it */
-	w->tracer = NULL;
+	w->tracer = nullptr;
 	lease_guard_stop();
 	log_progress(w, "worker_ended");
 	/* librdkafka's cleanup would wait a minute, and a chunk may wait for the database. */

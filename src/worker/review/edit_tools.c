@@ -119,7 +119,7 @@ static struct edit *edit_start(struct edit_tools *all, const struct profile *pro
 static void edit_free(struct edit *edit)
 {
 	LIST_REMOVE(edit, link);
-	permit_close(&edit->permit, NULL);
+	permit_close(&edit->permit, nullptr);
 	arena_free(edit->arena);
 }
 

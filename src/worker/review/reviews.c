@@ -62,7 +62,7 @@ static void start_next(struct reviews *reviews);
 static void publish(struct reviews *reviews, const struct outbox_row *event)
 {
 	if (!publisher_has(reviews->config.publisher, event->job_no, event->kind))
-		publisher_add(reviews->config.publisher, event, NULL);
+		publisher_add(reviews->config.publisher, event, nullptr);
 }
 
 /* ---- outputs ---- */
@@ -82,17 +82,17 @@ static const struct output *make_output(struct reviews *reviews, struct arena *a
 	*refusal = (struct decision_refusal){
 		STR("unchecked"), .detail = STR("the job has crashed workers too often")};
 	if (review->n_crash >= crashes_max)
-		return NULL;
+		return nullptr;
 	if (review->decision.body.p)
 		failpoint("edit", review->decision.body);
 	if (profiles_pinned(profiles, review->job.profile_sha, review->profile_json, &profile,
 			    &err) != ST_OK) {
 		refusal->detail = arena_str(a, str_c(err.text));
-		return NULL;
+		return nullptr;
 	}
 	if (!job_load(a, &review->job, profile, &job, &err)) {
 		refusal->detail = STR_OF(JOB_UNREADABLE);
-		return NULL;
+		return nullptr;
 	}
 	excerpts_restore(a, &job.spec, review->excerpts);
 
@@ -103,7 +103,7 @@ static const struct output *make_output(struct reviews *reviews, struct arena *a
 		return output;
 	review->awaits_tools =
 		!edit_tools_ask(reviews->tools, a, profile, &review->decision, refusal);
-	return review->awaits_tools || refusal->reason.p ? NULL : output;
+	return review->awaits_tools || refusal->reason.p ? nullptr : output;
 }
 
 /* Sets the output of a pending approval or edit, or else its refusal. */
@@ -112,9 +112,9 @@ static void render(void *owner, struct arena *a, struct review *review)
 	struct reviews *reviews = owner;
 	struct decision_refusal refusal;
 
-	crash_note_set(reviews->config.crash_note, NULL, review->job.job_no);
+	crash_note_set(reviews->config.crash_note, nullptr, review->job.job_no);
 	review->ending.output = make_output(reviews, a, review, &refusal);
-	crash_note_set(reviews->config.crash_note, NULL, 0);
+	crash_note_set(reviews->config.crash_note, nullptr, 0);
 	if (review->ending.output || review->awaits_tools)
 		return;
 	log_warn("decision_refused", L_JOB(&review->job), L_STRN("reason", refusal.reason),
@@ -235,7 +235,7 @@ static void drop_message(struct reviews *reviews)
 /* Moves the longest-due message to the front. Returns false if none is due. */
 static bool pick_message(struct reviews *reviews)
 {
-	struct waiting *next = NULL;
+	struct waiting *next = nullptr;
 
 	for (struct waiting *w = STAILQ_FIRST(&reviews->waiting); w; w = STAILQ_NEXT(w, link)) {
 		/* This edit is already stored, so a later message may pass it, and undo it. */
@@ -302,7 +302,7 @@ void reviews_message(struct reviews *reviews, const struct record *m)
 
 	crash_note_set(reviews->config.crash_note, m, 0);
 	const enum dead_reason reason = decision_read(a, m, &w->json, &w->job_no, &err);
-	crash_note_set(reviews->config.crash_note, NULL, 0);
+	crash_note_set(reviews->config.crash_note, nullptr, 0);
 	if (reason != DEAD_NONE) {
 		dead_letters_add(reviews->config.dead_letters,
 				 &(struct bad_message){.message = m,

@@ -19,10 +19,10 @@ static struct str draft_json(struct arena *a, const struct answer *shown)
 	struct json_out o = {.buf = &json};
 
 	if (!shown->n_field || fields_root(shown->field, shown->n_field)) {
-		json_put_str(&o, NULL, answer_body(shown));
+		json_put_str(&o, nullptr, answer_body(shown));
 		return arena_take(a, &json);
 	}
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	for (int i = 0; i < shown->n_field; i++)
 		json_put_pair(&o, shown->field[i].name, field_text(&shown->field[i], shown->text));
 	json_close(&o, '}');
@@ -35,19 +35,19 @@ static struct str issues_json(struct arena *a, struct str message, struct str no
 {
 	struct buf json = BUF(MESSAGE_BYTES_MAX);
 	struct json_out o = {.buf = &json};
-	const struct json *earlier = NULL;
+	const struct json *earlier = nullptr;
 	struct message m;
 	struct err unused;
 
 	if (message_read(a, &(struct record){.value = message}, &m, &unused) == DEAD_NONE)
 		earlier = json_get(m.body, "issues");
-	json_open(&o, NULL, '[');
+	json_open(&o, nullptr, '[');
 	for (size_t i = 0; i < json_size(earlier); i++) {
-		json_put_raw(&o, NULL, STR_OF("")); /* only the comma */
+		json_put_raw(&o, nullptr, STR_OF("")); /* only the comma */
 		json_print(json_item(earlier, i), &json);
 	}
 	if (note.p)
-		json_put_str(&o, NULL, note);
+		json_put_str(&o, nullptr, note);
 	json_close(&o, ']');
 	json_free(m.doc);
 	return arena_take(a, &json);
@@ -57,7 +57,7 @@ static struct str issues_json(struct arena *a, struct str message, struct str no
 static struct str with_member(struct arena *a, struct str payload, const char *key, struct str json)
 {
 	const struct record larger = {
-		.value = message_with_members(a, payload, (const char *const[]){key, NULL}, &json)};
+		.value = message_with_members(a, payload, (const char *const[]){key, nullptr}, &json)};
 	struct message m;
 	struct err unused;
 	const bool fits = message_read(a, &larger, &m, &unused) == DEAD_NONE;
@@ -86,11 +86,11 @@ static struct str with_submitted_draft(struct arena *a, struct str payload, stru
 
 const struct round *round_after(struct arena *a, const struct sent_back *back, int64_t worker_id)
 {
-	static const char *const members[] = {"draft", "issues", DOUBT_MEMBER, NULL};
+	static const char *const members[] = {"draft", "issues", DOUBT_MEMBER, nullptr};
 	const struct job_row *parent = back->job;
 	const struct str values[] = {draft_json(a, &back->text),
 				     issues_json(a, parent->payload, back->note),
-				     back->doubt.p ? json_quote(a, back->doubt) : str_c(NULL)};
+				     back->doubt.p ? json_quote(a, back->doubt) : str_c(nullptr)};
 	struct round *round = arena_alloc(a, sizeof(*round));
 	struct job_row job = *parent;
 	uint8_t key[UUID_BYTES];
@@ -98,7 +98,7 @@ const struct round *round_after(struct arena *a, const struct sent_back *back, i
 	job.job_no = back->round_no;
 	job.parent_no = parent->job_no;
 	job.round = parent->round + 1;
-	job.has_initial_draft = back->text.text.p != NULL;
+	job.has_initial_draft = back->text.text.p != nullptr;
 	job.failed_spot_check = back->failed_spot_check;
 	if (str_is(job.standard, STANDARD_USED) && !job.failed_spot_check)
 		job.standard = STR_OF(STANDARD_REVISED);

@@ -31,8 +31,8 @@ static void report_step(struct run *r)
 					   .rows = &r->rows,
 					   .input = &r->input,
 					   .out = &r->out,
-					   .history = r->loop ? loop_history(r->loop) : NULL,
-					   .ended_call = ends_call ? &r->call_before : NULL,
+					   .history = r->loop ? loop_history(r->loop) : nullptr,
+					   .ended_call = ends_call ? &r->call_before : nullptr,
 					   .first_sent_ms = r->first_sent_ms};
 
 	run_report_absence(r);
@@ -56,7 +56,7 @@ enum run_state act_on_step(struct run *r, const struct run_event *event)
 	report_step(r);
 	if (c->hooks->stepped)
 		c->hooks->stepped(c->owner, &r->rows, &r->out,
-				  r->loop ? loop_history(r->loop) : NULL);
+				  r->loop ? loop_history(r->loop) : nullptr);
 	if (r->out.finished) {
 		c->hooks->ended(c->owner, &r->rows, r->request.was_blocked_in_streak);
 		return RUN_GONE;

@@ -87,7 +87,7 @@ static struct response read_reply(struct run *r, const struct reply *reply)
 	const struct endpoint batch = {.url = "batch",
 				       .is_vendors = service && service->endpoint.is_vendors};
 
-	return client_read_response(r->arena, r->request.call, service ? service->credential : NULL,
+	return client_read_response(r->arena, r->request.call, service ? service->credential : nullptr,
 				    &batch, reply->sent, &reply->http, reply->why);
 }
 

@@ -296,7 +296,7 @@ static bool note_reply(struct run *r, const struct reply *reply, const struct re
 			service_of(r->runs->gates.services, r->request.call->model);
 
 		buf_clear(&r->response);
-		credential_put_masked(service ? service->credential : NULL, reply->http.body,
+		credential_put_masked(service ? service->credential : nullptr, reply->http.body,
 				      is_answer, &r->response);
 		c->last.http = reply->http;
 		c->last.http.headers = arena_str(r->arena, reply->http.headers);

@@ -71,13 +71,13 @@ static enum run_state follow_job(const struct run *r);
 
 enum run_state intake_begin(struct run *r, const struct record *m, int n_crash)
 {
-	const struct header *traceparent = m->mapping ? record_traceparent(m) : NULL;
+	const struct header *traceparent = m->mapping ? record_traceparent(m) : nullptr;
 	const struct record position = {.topic = m->topic,
 					.partition = m->partition,
 					.offset = m->offset,
 					.timestamp_ms = m->timestamp_ms,
 					.header = traceparent,
-					.n_header = traceparent != NULL,
+					.n_header = traceparent != nullptr,
 					.mapping = m->mapping};
 
 	/* A mapped event's key, value and other headers are not copied, so none is stored. */
@@ -145,7 +145,7 @@ static void choose_source(struct run *r, const struct profile *profile)
 	struct job *job = r->job;
 
 	if (!r->source.p && !r->mapping && job->source.p && job_line_owns_ids(profile)) {
-		const struct str own = job_line_source(r->arena, profile, str_c(NULL), job->batch);
+		const struct str own = job_line_source(r->arena, profile, str_c(nullptr), job->batch);
 
 		r->source = job->source.n ? job->source : own;
 		r->placement.has_profile_source = str_eq(r->source, own);
@@ -167,7 +167,7 @@ static enum dead_reason check_default_source(const struct run *r, struct err *er
 	if (r->job->source.n > JOB_ID_BYTES_MAX)
 		return ERR_IN(err, DEAD_out_of_range, "batch",
 			      "is too long for the profile's `once_per: batch`; shorten it");
-	if (settings_reserve(r->runs->config.settings, r->job, NULL))
+	if (settings_reserve(r->runs->config.settings, r->job, nullptr))
 		return ERR_IN(err, DEAD_missing_field, "source",
 			      "missing; the ids of the profile's campaign belong to a "
 			      "mapped topic, so name another source");
@@ -360,7 +360,7 @@ enum run_state intake_stored(struct run *r, const struct run_event *event)
 	if (event->stored != STORED)
 		return handle_not_stored(r, event);
 	c->hooks->settled(c->owner, r->message, SETTLED_JOB);
-	r->message = NULL;
+	r->message = nullptr;
 	if (!r->has_first_step)
 		return run_park(r, lane_key(&r->request));
 	return act_on_step(r, event);
@@ -374,7 +374,7 @@ static const struct profile *named_profile(const struct run *r)
 	const struct profiles *profiles = r->runs->config.profiles;
 	const struct job *job = r->job;
 	const struct profile *profile =
-		job->profile_version ? profiles_version(profiles, job->profile_version) : NULL;
+		job->profile_version ? profiles_version(profiles, job->profile_version) : nullptr;
 	struct err unused;
 
 	if (!profile && job->profile_name.p)
@@ -385,7 +385,7 @@ static const struct profile *named_profile(const struct run *r)
 /* Whether an invalid message may be about a person, although no data subject could be read. */
 static bool may_be_anyones(const struct run *r)
 {
-	const struct profile *profile = r->job ? named_profile(r) : NULL;
+	const struct profile *profile = r->job ? named_profile(r) : nullptr;
 
 	if (r->job && r->job->data_subject.p)
 		return false;
@@ -418,11 +418,11 @@ static enum run_state intake_reject(struct run *r, enum dead_reason reason, stru
 	struct following *f = r->following;
 
 	if (!f)
-		return reject(r, reason, detail, NULL);
+		return reject(r, reason, detail, nullptr);
 	f->reason = reason;
 	f->detail = arena_str(r->arena, detail);
 	f->event.kind = STR_OF("invalid");
-	f->event.id = str_c(NULL);
+	f->event.id = str_c(nullptr);
 	f->event.stops_email = f->findings.is_opt_out_unreadable;
 	f->event.compared_no = ROW_NULL;
 	if (reason == DEAD_out_of_range && r->profile && r->profile->send &&
@@ -468,10 +468,10 @@ static void set_batch(struct run *r, const struct stored_detail *place)
 {
 	const struct str values[] = {place->batch.p ? json_quote(r->arena, place->batch)
 						    : place->batch,
-				     str_c(place->is_batch_held ? "true" : NULL)};
+				     str_c(place->is_batch_held ? "true" : nullptr)};
 
 	set_value(r, message_with_members(r->arena, r->message->value,
-					  (const char *const[]){"batch", "hold", NULL}, values));
+					  (const char *const[]){"batch", "hold", nullptr}, values));
 }
 
 static const char *retired_hint(const struct run *r)
@@ -559,7 +559,7 @@ static enum run_state keep_text(struct run *r, struct str json)
 	run_begin_processing(r);
 	*before = current_text_read(r->arena, r->runs->config.profiles, json);
 	run_end_processing(r);
-	r->before = json.p ? before : NULL;
+	r->before = json.p ? before : nullptr;
 	r->inherited_issues = before->issues;
 	return RUN_REREADING;
 }
@@ -597,7 +597,7 @@ static enum run_state handle_not_stored(struct run *r, const struct run_event *e
 	if (event->stored == STORED_SUPERSEDED || event->stored == STORED_CANCELED) {
 		r->request.is_replaced = event->stored == STORED_SUPERSEDED;
 		r->request.is_canceled = event->stored == STORED_CANCELED;
-		return keep_text(r, str_c(NULL));
+		return keep_text(r, str_c(nullptr));
 	}
 	if (event->stored == STORED_KEEPS) {
 		r->placement.knows_rejection = why->is_rejection;
@@ -605,7 +605,7 @@ static enum run_state handle_not_stored(struct run *r, const struct run_event *e
 	}
 	if (event->stored == STORED_SOURCELESS) {
 		r->source = STR_OF("");
-		r->placement.default_source = str_c(NULL);
+		r->placement.default_source = str_c(nullptr);
 		return RUN_REREADING;
 	}
 	if (event->stored == STORED_FOLLOWS) {
@@ -848,7 +848,7 @@ enum run_state intake_followed(struct run *r, const struct run_event *event)
 		return compare_email(r, event->detail);
 	if (f->reason != DEAD_NONE &&
 	    (is_rejected || how != FOLLOWED_IGNORED || f->start != START_NO))
-		return reject(r, f->reason, f->detail, NULL);
+		return reject(r, f->reason, f->detail, nullptr);
 	if (is_rejected)
 		return reject_for_database(r, event->detail);
 	if (how == FOLLOWED_STOPPED)

@@ -48,7 +48,7 @@ static enum status find_models(const struct runs *runs, struct profile_binding *
 			continue;
 		}
 		const struct profile *current =
-			profiles_named(runs->config.profiles, profile->name, NULL);
+			profiles_named(runs->config.profiles, profile->name, nullptr);
 		if (may_be_behind || !current || current->mode != profile->mode)
 			return err_set(&binding->why, may_be_behind ? ST_AGAIN : ST_DIVERGED,
 				       "its %s \"%.*s\" is not configured on this worker; add it "
@@ -104,7 +104,7 @@ static void assess(struct runs *runs, struct profile_binding *binding)
 
 static struct profile_binding *find_binding(const struct run *r, const struct profile *profile)
 {
-	const bool is_pinned = r->job->profile_version != NULL;
+	const bool is_pinned = r->job->profile_version != nullptr;
 	struct profile_binding *binding = r->runs->bindings;
 
 	while (binding && (binding->profile != profile || binding->is_pinned != is_pinned))
@@ -114,7 +114,7 @@ static struct profile_binding *find_binding(const struct run *r, const struct pr
 
 bool run_has_binding(const struct run *r, const struct profile *profile)
 {
-	return find_binding(r, profile) != NULL;
+	return find_binding(r, profile) != nullptr;
 }
 
 const struct profile_binding *run_binding(const struct run *r, int64_t stored_ms)
@@ -127,7 +127,7 @@ const struct profile_binding *run_binding(const struct run *r, int64_t stored_ms
 		*binding = (struct profile_binding){
 			.next = runs->bindings,
 			.profile = r->profile,
-			.is_pinned = r->job->profile_version != NULL,
+			.is_pinned = r->job->profile_version != nullptr,
 			.stored_ms = stored_ms,
 			.version = arena_hex(runs->arena, r->profile->sha, SHA_BYTES)};
 		runs->bindings = binding;
@@ -210,7 +210,7 @@ void run_set_models(struct run *r, struct loop_input *input, const struct model 
 
 const struct model *run_models(struct run *r, const struct profile_binding *binding)
 {
-	struct model *models = NULL;
+	struct model *models = nullptr;
 
 	if (!r->job->batch_api || !job_can_wait(r->job, DISCOUNT_FLEX, clock_unix_ms()))
 		return binding->models;
@@ -232,7 +232,7 @@ void run_set_started(struct run *r, const struct profile_binding *binding)
 {
 	r->input =
 		(struct loop_input){.type = INPUT_started, .at_ms = clock_unix_ms(), .call_no = -1};
-	r->request.blocked_version = binding->status == ST_OK ? str_c(NULL) : binding->version;
+	r->request.blocked_version = binding->status == ST_OK ? str_c(nullptr) : binding->version;
 	if (binding->status != ST_OK)
 		return;
 	const struct model *models = run_models(r, binding);

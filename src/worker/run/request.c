@@ -58,12 +58,12 @@ void run_request_stored(struct run *r)
 	fold_add(&r->chain.requests, &request_table, &r->request_rows->row);
 	request_log_add(&r->requests, &r->request_rows->row);
 	request_rows_free(r->request_rows);
-	r->rows.request = r->request_rows = NULL;
+	r->rows.request = r->request_rows = nullptr;
 }
 
 void run_drop_request(struct run *r)
 {
 	request_rows_free(r->request_rows);
-	r->rows.request = r->request_rows = NULL;
+	r->rows.request = r->request_rows = nullptr;
 	buf_release(&r->body);
 }

@@ -90,7 +90,7 @@ static void history_of_rows(const struct orphan_job *o, struct history *h)
 static void leave_replay(struct run *r)
 {
 	orphan_free(r->orphan);
-	r->orphan = NULL;
+	r->orphan = nullptr;
 }
 
 static enum run_state end_outside(struct run *r, enum stop_reason why)
@@ -156,7 +156,7 @@ static enum status read_job(struct run *r, const struct orphan_job *o, struct er
 static enum status replay_next(struct run *r, struct err *err)
 {
 	const struct step_row *s = &r->orphan->step[r->n_replayed++];
-	const struct model *models = s->models.p ? role_models_read(r->arena, s->models) : NULL;
+	const struct model *models = s->models.p ? role_models_read(r->arena, s->models) : nullptr;
 
 	if (!models && (s->models.p || s->model_set.p))
 		return err_set(err, ST_DIVERGED, "step %d: its models cannot be read",
@@ -206,7 +206,7 @@ static void count_attempts(struct run *r, int call_no)
 static void restore_active_time(struct run *r)
 {
 	const struct orphan_job *o = r->orphan;
-	const struct attempt_row *last = NULL;
+	const struct attempt_row *last = nullptr;
 	int64_t charged_ms = 0;
 
 	for (int i = 0; i < o->n_attempt; i++) {
@@ -266,7 +266,7 @@ static enum run_state diverged(struct run *r, const struct err *err)
 	const enum stop_reason stop = admit_stop_reason(&r->request);
 
 	log_error("job_diverged", L_JOB(&r->row), L_STR("reason", err->text));
-	r->loop = NULL;
+	r->loop = nullptr;
 	r->last_error = (struct call_error){0};
 	return end_outside(r, stop == STOP_NONE ? STOP_diverged : stop);
 }
@@ -425,7 +425,7 @@ static const char *absence_reason(const struct orphan_job *o)
 static void restore_observed(struct run *r, const struct orphan_job *o)
 {
 	const struct job_row *job = o->job;
-	const struct step_row *last = o->n_step ? &o->step[o->n_step - 1] : NULL;
+	const struct step_row *last = o->n_step ? &o->step[o->n_step - 1] : nullptr;
 	int64_t stored_ms = last ? last->at_ms : job->at_ms;
 
 	r->row = (struct job_row){.job_no = job->job_no,
@@ -451,10 +451,10 @@ enum run_state resume_begin(struct run *r, struct orphan_job *o)
 	job_of_row(r, o->job);
 	restore_observed(r, o);
 	r->job->payload = o->job->payload; /* for its size; the row is freed before the job */
-	run_join_lane(r, o->job->topic, NULL);
-	r->job->payload = str_c(NULL);
+	run_join_lane(r, o->job->topic, nullptr);
+	r->job->payload = str_c(nullptr);
 	r->inherited_issues = arena_str(r->arena, o->inherited_issues);
-	r->has_batch_call = o->batch_call != NULL;
+	r->has_batch_call = o->batch_call != nullptr;
 	r->placement.previous_revision = o->previous_revision;
 	r->request.is_replaced = o->is_replaced;
 	r->request.is_paused = o->is_paused;

@@ -57,7 +57,7 @@ void run_begin_processing(const struct run *r)
 
 void run_end_processing(const struct run *r)
 {
-	r->runs->config.hooks->processing(r->runs->config.owner, NULL, 0);
+	r->runs->config.hooks->processing(r->runs->config.owner, nullptr, 0);
 }
 
 void run_load_locale(const struct run *r)
@@ -84,5 +84,5 @@ void run_report_absence(struct run *r)
 {
 	if (r->absence.reason)
 		observe(r->runs->config.observers, waited, &r->row, &r->absence);
-	r->absence.reason = NULL;
+	r->absence.reason = nullptr;
 }

@@ -182,7 +182,7 @@ static bool on_unavailable(void *owner, const struct model *model, enum response
 
 	if (c->hooks->model_unavailable)
 		c->hooks->model_unavailable(c->owner, model, class, setting);
-	return c->hooks->model_unavailable != NULL;
+	return c->hooks->model_unavailable != nullptr;
 }
 
 static bool on_schema_refused(void *owner, struct str note)
@@ -191,7 +191,7 @@ static bool on_schema_refused(void *owner, struct str note)
 
 	if (c->hooks->schema_refused)
 		c->hooks->schema_refused(c->owner, note);
-	return c->hooks->schema_refused != NULL;
+	return c->hooks->schema_refused != nullptr;
 }
 
 static void on_batch_fails(void *owner, struct str batch, enum response_class class)
@@ -280,7 +280,7 @@ enum status runs_new(const struct runs_config *c, struct runs **out, struct err 
 	const enum status status = c->is_trial ? ST_OK : connect_models(runs, err);
 	if (status != ST_OK)
 		runs_free(runs);
-	*out = status == ST_OK ? runs : NULL;
+	*out = status == ST_OK ? runs : nullptr;
 	return status;
 }
 

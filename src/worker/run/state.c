@@ -65,7 +65,7 @@ static void find_profile(struct run *), open_batch(struct run *), follow_row(str
 	write_attempt(struct run *), write_parking(struct run *);
 
 #define NAME(name) #name,
-static const char *const state_names[] = {RUN_STATES(NAME) NULL};
+static const char *const state_names[] = {RUN_STATES(NAME) nullptr};
 
 #define TO(name) (1u << RUN_##name)
 #define AFTER_FIRST_STEP (TO(STORING_JOB) | TO(ENDING))
@@ -239,7 +239,7 @@ static void write_job(struct run *r)
 	struct intake in = {.job = &r->row,
 			    .is_stopped = r->request.is_replaced || r->request.is_canceled,
 			    .placement = r->placement,
-			    .first = r->has_first_step ? &r->rows : NULL,
+			    .first = r->has_first_step ? &r->rows : nullptr,
 			    .profile = r->profile};
 
 	job_key(r->job, in.key);
@@ -303,7 +303,7 @@ static void end_wait(struct run *r)
 	if (states[r->state].waits_for == FOR_TURN)
 		TAILQ_REMOVE(&r->runs->due, r, due);
 	timer_close(r->backoff);
-	r->backoff = NULL;
+	r->backoff = nullptr;
 }
 
 /* For a gate, a reply or a probe, the handler has already asked for what the job waits for. */
@@ -347,7 +347,7 @@ void run_move(struct run *r, enum run_state state)
 	report_wait(r, state);
 	end_wait(r);
 	if (!states[state].has_permit)
-		permit_close(&r->permit, NULL);
+		permit_close(&r->permit, nullptr);
 
 	r->runs->n_in_state[r->state]--;
 	r->state = state;

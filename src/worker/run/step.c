@@ -41,7 +41,7 @@ static enum run_state make_rows(struct run *r, const struct history *h)
  * has not succeeded. A tool that prints invalid findings has failed without a failed attempt. */
 static void update_last_error(struct run *r, int open_no)
 {
-	const struct critique *findings = r->out.role == ROLE_TOOL ? r->out.critique : NULL;
+	const struct critique *findings = r->out.role == ROLE_TOOL ? r->out.critique : nullptr;
 	const bool has_responded = r->input.type == INPUT_responded;
 
 	if (has_responded && findings && !findings->valid)

@@ -29,7 +29,7 @@ int sandbox_concurrency(void)
 void sandbox_child_options(struct arena *a, const struct settings *s, const struct tool *tool,
 			   struct child_options *out)
 {
-	static const char *const environment[] = {"PATH=/usr/bin:/bin", NULL};
+	static const char *const environment[] = {"PATH=/usr/bin:/bin", nullptr};
 	const char *tools = settings_own_or_shipped(a, s, "tools");
 	const bool has_tools = access(tools, F_OK) == 0, is_root = geteuid() == 0;
 	const char *worker = arena_printf(a, "%d", (int)getpid()).p;
@@ -39,8 +39,8 @@ void sandbox_child_options(struct arena *a, const struct settings *s, const stru
 		/* Enter the tools directory while we still have permission. */
 		"/usr/bin/env", "--chdir", has_tools ? tools : "/",
 		/* Root becomes nobody. */
-		"setpriv", "--no-new-privs", "--pdeathsig=ALRM", is_root ? "--reuid=65534" : NULL,
-		is_root ? "--regid=65534" : NULL, is_root ? "--clear-groups" : NULL,
+		"setpriv", "--no-new-privs", "--pdeathsig=ALRM", is_root ? "--reuid=65534" : nullptr,
+		is_root ? "--regid=65534" : nullptr, is_root ? "--clear-groups" : nullptr,
 		/* The script needs namespaces to mount in. */
 		"unshare", "--map-root-user", "--mount", "bash", "-c", sandbox_script, "sandbox",
 		worker, seconds, has_tools ? "." : ""};

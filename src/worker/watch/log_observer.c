@@ -20,7 +20,7 @@ static void attempt_ended(void *owner, const struct job_row *job, const struct o
 		 L_STRN("model", a->call->model->id),
 		 L_STR("class", response_class_names[response->class]),
 		 L_INT("http_status", status),
-		 L_STRN("detail", is_harmless ? response->detail : str_c(NULL)));
+		 L_STRN("detail", is_harmless ? response->detail : str_c(nullptr)));
 }
 
 static void stepped(void *owner, const struct job_row *job, const struct observed_step *step)

@@ -48,12 +48,12 @@ static const struct label {
 	const char *const *value;
 	int n;
 } labels[N_DIMENSIONS] = {
-	[NONE] = {NULL, NULL, 1},
+	[NONE] = {nullptr, nullptr, 1},
 	[VERSION] = {"version", VALUES(versions)},
 	[PART] = {"part", VALUES(parts)},
 	[RESULT] = {"result", VALUES(results)},
 	[OUTCOME_AND_STOP_REASON] = {"stop_reason", stop_reason_names, N_STOP_REASONS},
-	[MODEL] = {"model", NULL, 0}, /* filled by metrics_model() */
+	[MODEL] = {"model", nullptr, 0}, /* filled by metrics_model() */
 	[ROLE] = {"role", &stages[STAGE_generator], ROLE_NONE},
 	[CLASS] = {"class", response_class_names, N_RESPONSE_CLASSES},
 	[KIND] = {"kind", VALUES(kinds)},
@@ -61,9 +61,9 @@ static const struct label {
 	[REASON] = {"reason", review_end_names, N_REVIEW_ENDS},
 	[CAP] = {"cap", VALUES(caps)},
 	[STAGE] = {"stage", VALUES(stages)},
-	[TOPIC] = {"topic", NULL, 0}, /* filled from the settings */
-	[MAPPED_TOPIC_AND_MAPPING] = {"mapping", NULL, 0},
-	[PARTITION] = {"partition", NULL, METRIC_PARTITIONS},
+	[TOPIC] = {"topic", nullptr, 0}, /* filled from the settings */
+	[MAPPED_TOPIC_AND_MAPPING] = {"mapping", nullptr, 0},
+	[PARTITION] = {"partition", nullptr, METRIC_PARTITIONS},
 };
 
 #define UNPACK(...)                                                                                \

@@ -35,7 +35,7 @@ static bool ran_to_its_end(const struct observed_step *step)
 static void count_quality(struct metrics *m, const struct observed_step *step)
 {
 	const struct critique *critique =
-		step->out->role == ROLE_CRITIC ? step->out->critique : NULL;
+		step->out->role == ROLE_CRITIC ? step->out->critique : nullptr;
 
 	if (critique && step->rows->step.input_tokens != ROW_NULL) {
 		metrics_add(m, critiques_total, 1, 0);

@@ -70,19 +70,19 @@ static const char *not_ready_reason(const struct monitor *m, enum ready_part par
 		if (!coordinator_may_act(of->coordinator))
 			return "no heartbeat within the lease timeout";
 		return coordinator_is_responsive(of->coordinator)
-			       ? NULL
+			       ? nullptr
 			       : "the batch states cannot be read";
 	case READY_broker:
-		return consumer_is_assigned(of->consumer) ? NULL
+		return consumer_is_assigned(of->consumer) ? nullptr
 							  : "waiting for a partition assignment";
 	case READY_months:
 		return coordinator_has_next_month(of->coordinator, clock_unix_ms())
-			       ? NULL
+			       ? nullptr
 			       : "next month's partitions are missing";
 	default:
 		if (m->stopping)
 			return "shutting down";
-		return is_registered(m) ? NULL : "starting";
+		return is_registered(m) ? nullptr : "starting";
 	}
 }
 
@@ -246,8 +246,8 @@ struct monitor *monitor_new(const struct monitored *of)
 	m->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	m->wake_watch = watch_new(of->reactor, m->wake_fd, serve_waiting, m);
 	watch_set(m->wake_watch, WATCH_READ);
-	pthread_mutex_init(&m->lock, NULL);
-	pthread_cond_init(&m->responded, NULL);
+	pthread_mutex_init(&m->lock, nullptr);
+	pthread_cond_init(&m->responded, nullptr);
 	if (of->settings->metrics_listen)
 		try_listen(m);
 	return m;

@@ -26,9 +26,9 @@ struct timer *notify_watchdog(struct reactor *r)
 	uint64_t us;
 
 	if (sd_watchdog_enabled(0, &us) <= 0)
-		return NULL;
+		return nullptr;
 	const int64_t half_ms = (int64_t)(us / 1000 / 2);
-	struct timer *t = timer_new(r, report_alive, NULL);
+	struct timer *t = timer_new(r, report_alive, nullptr);
 	timer_start(t, half_ms, half_ms);
 	return t;
 }

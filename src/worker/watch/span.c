@@ -64,7 +64,7 @@ const char *span_provider_name(const char *base_url, const char *api)
 
 static void open_attribute(struct json_out *o, enum span_attribute attribute)
 {
-	json_put_raw(o, NULL, attribute_heads[attribute]);
+	json_put_raw(o, nullptr, attribute_heads[attribute]);
 	o->comma = false;
 }
 
@@ -118,7 +118,7 @@ void span_put_strs(struct json_out *o, enum span_attribute attribute, const stru
 	json_open(o, "arrayValue", '{');
 	json_open(o, "values", '[');
 	for (int i = 0; i < n; i++) {
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_str(o, "stringValue", text[i]);
 		json_close(o, '}');
 	}
@@ -141,7 +141,7 @@ void span_begin_json(struct json_out *o, const struct job_row *job, const struct
 	}
 	buf_clear(o->buf);
 	o->comma = false;
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_str(o, "traceId", job->trace_id);
 	json_put_str(o, "spanId", str_c(head->id.hex));
 	if (head->parent.hex[0])

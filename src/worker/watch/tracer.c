@@ -87,7 +87,7 @@ static struct str response_model(const struct model *model, struct str answered)
 				  version.n <= strlen("-2026-03-05") &&
 				  str_only(version, "0123456789-.@");
 
-	return is_requested ? answered : str_c(NULL);
+	return is_requested ? answered : str_c(nullptr);
 }
 
 static void put_response(struct json_out *o, const struct model *model, const struct response *r)
@@ -175,7 +175,7 @@ static void trace_call(struct tracer *t, const struct job_row *job, const struct
 	if (has_answer && !is_tool)
 		put_response(o, model, &s->input->response);
 	put_result(o, s);
-	end_span(t, has_answer	     ? str_c(NULL)
+	end_span(t, has_answer	     ? str_c(nullptr)
 		    : is_interrupted ? STR_OF("interrupted")
 				     : step->class);
 }
@@ -207,7 +207,7 @@ static void trace_draft(struct tracer *t, const struct job_row *job, const struc
 				    .begin_ms = s->rows->step.at_ms,
 				    .end_ms = s->rows->step.at_ms});
 	put_draft(&t->out, s->out->draft);
-	end_span(t, str_c(NULL));
+	end_span(t, str_c(nullptr));
 }
 
 /* ---- the job ---- */
@@ -254,7 +254,7 @@ static void trace_job(struct tracer *t, const struct job_row *job, const struct 
 	span_put_int(o, ATTRIBUTE_worker_id, outcome->worker_id);
 	end_span(t, stop_reason_outcome(s->out->finish.reason) == OUTCOME_failed
 			    ? outcome->stop_reason
-			    : str_c(NULL));
+			    : str_c(nullptr));
 }
 
 /* ---- the observer ---- */
@@ -306,7 +306,7 @@ static void waited(void *owner, const struct job_row *job, const struct observed
 				.begin_ms = wait->begin_ms,
 				.end_ms = wait->end_ms});
 	span_put_str(&t->out, ATTRIBUTE_wait_reason, str_c(wait->reason));
-	end_span(t, str_c(NULL));
+	end_span(t, str_c(nullptr));
 }
 
 static void review_ended(void *owner, const struct review *review, struct str reason)
@@ -323,7 +323,7 @@ static void review_ended(void *owner, const struct review *review, struct str re
 					    .begin_ms = review->opened_ms,
 					    .end_ms = review->ending.at_ms});
 	span_put_str(&t->out, ATTRIBUTE_verdict, reason);
-	end_span(t, str_c(NULL));
+	end_span(t, str_c(nullptr));
 }
 
 struct observer tracer_observer(struct tracer *t)
@@ -333,7 +333,7 @@ struct observer tracer_observer(struct tracer *t)
 						      .waited = waited,
 						      .review_ended = review_ended};
 
-	return (struct observer){t ? &events : NULL, t};
+	return (struct observer){t ? &events : nullptr, t};
 }
 
 /* ---- the context ---- */
@@ -344,7 +344,7 @@ void tracer_sample(const struct tracer *t, struct arena *a, struct job_row *job)
 		return;
 	job_row_begin_trace(a, job);
 	if (!otlp_samples(t->config, job->trace_id, job->traceparent))
-		job->trace_id = job->span_seed = str_c(NULL);
+		job->trace_id = job->span_seed = str_c(nullptr);
 }
 
 /* Tells a gateway that the job is not sampled, so that it records no fragment of a trace. */
@@ -367,7 +367,7 @@ const char *tracer_header(const struct tracer *t, struct arena *a, const struct 
 			  int call_no)
 {
 	if (!t)
-		return NULL;
+		return nullptr;
 	if (!job->trace_id.p)
 		return unsampled_header(a, job);
 	const struct span_id call = call_span(job, call_no);
@@ -417,7 +417,7 @@ struct tracer *tracer_open(struct reactor *reactor, const struct settings *setti
 	otlp_config_note_ignored(&problems);
 	if (!config) {
 		arena_free(a);
-		return NULL;
+		return nullptr;
 	}
 	struct tracer *t = arena_alloc(a, sizeof(*t));
 

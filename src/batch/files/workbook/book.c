@@ -73,7 +73,7 @@ static void read_relations(struct reading *r, const char *part)
 	const struct str path = arena_printf(r->a, "%s_rels/%s.rels", r->folder.p + 1, name);
 
 	if (*part || package_has(r->package, path.p))
-		package_read(r->package, path.p, (struct part_reader){open_relation, NULL, r});
+		package_read(r->package, path.p, (struct part_reader){open_relation, nullptr, r});
 }
 
 /* Only the end of a type is the same in the transitional and the strict format. */
@@ -82,7 +82,7 @@ static const char *part_of_type(const struct reading *r, const char *type)
 	for (int i = 0; i < r->n_relation; i++)
 		if (str_ends(r->relation[i].type, str_c(type)))
 			return r->relation[i].part;
-	return NULL;
+	return nullptr;
 }
 
 /* ---- the list of sheets ---- */
@@ -192,10 +192,10 @@ static void read_strings(struct reading *r, const char *part)
 	package_read(r->package, part, (struct part_reader){open_in_strings, close_in_strings, r});
 	buf_release(&r->string);
 	if (fflush(r->spool) == 0 && book->strings_bytes)
-		book->strings = mmap(NULL, book->strings_bytes, PROT_READ, MAP_PRIVATE,
+		book->strings = mmap(nullptr, book->strings_bytes, PROT_READ, MAP_PRIVATE,
 				     fileno(r->spool), 0);
 	if (book->strings == MAP_FAILED)
-		book->strings = NULL;
+		book->strings = nullptr;
 	if (book->strings_bytes && !book->strings)
 		package_fail_temporary(r->package);
 	(void)fclose(r->spool);
@@ -217,7 +217,7 @@ static void read_workbook(struct reading *r, const char *part)
 	const char *styles = part_of_type(r, "/styles");
 	const char *strings = part_of_type(r, "/sharedStrings");
 
-	package_read(r->package, part, (struct part_reader){open_in_workbook, NULL, r});
+	package_read(r->package, part, (struct part_reader){open_in_workbook, nullptr, r});
 	if (styles)
 		package_read(r->package, styles,
 			     (struct part_reader){open_in_styles, close_in_styles, r});

@@ -338,7 +338,7 @@ size_t cell_work(const struct cell *cell)
 	enum { TEXT_WORK = 16, NUMBER_WORK = 64 };
 	const bool is_text = cell->type == CELL_TEXT;
 	const struct format_section *s =
-		number_format_section(cell->format, is_text ? str_c(NULL) : cell->text);
+		number_format_section(cell->format, is_text ? str_c(nullptr) : cell->text);
 
 	return (is_text ? TEXT_WORK : NUMBER_WORK) + cell->text.n + s->code.n;
 }
@@ -357,7 +357,7 @@ void cell_put(const struct cell *cell, struct cell_use use, struct buf *out)
 	else if (cell->type == CELL_ISO_DATE)
 		put_iso_date(cell, use, out);
 	else if (cell->type == CELL_TEXT && !reads_number(use) && !reads_time(use))
-		number_format_put(number_format_section(cell->format, str_c(NULL)), STR_OF(""),
+		number_format_put(number_format_section(cell->format, str_c(nullptr)), STR_OF(""),
 				  cell->text, false, out);
 	else if (cell->type != CELL_NUMBER || !put_numeric(cell, use, out))
 		buf_str(out, cell->text);

@@ -145,7 +145,7 @@ static void read_bracket(struct format_section *s, struct str text)
 		n++;
 	if (n) {
 		s->comparison = str_sub(text, 0, n);
-		s->bound = strtod(text.p + n, NULL);
+		s->bound = strtod(text.p + n, nullptr);
 	}
 	s->is_duration |= text.n && str_only(text, "hHmMsS");
 }
@@ -318,7 +318,7 @@ const struct number_format *number_format_read(struct arena *a, int id, struct s
 			read_number(a, &section);
 		/* Such a format shows the currency of whoever opens the workbook. */
 		if (id <= LAST_BUILT_IN)
-			section.currency = str_c(NULL);
+			section.currency = str_c(nullptr);
 		if (is_for_text)
 			format->text = section;
 		if (!is_for_text || !format->n_number)
@@ -336,7 +336,7 @@ static bool applies(const struct format_section *s, struct str number)
 	if (!s->comparison.n)
 		return true;
 	(void)snprintf(text, sizeof(text), "%.*s", STR_ARG(number));
-	const double value = strtod(text, NULL);
+	const double value = strtod(text, nullptr);
 
 	return str_has(s->comparison, value < s->bound ? "<" : value > s->bound ? ">" : "=");
 }
@@ -393,7 +393,7 @@ void number_format_put(const struct format_section *s, struct str whole, struct 
 			put_digits(whole, &at, (size_t)n_left, with_groups && s->has_groups, out);
 			if (!n_left)
 				buf_str(out, rest);
-			rest.p = n_left ? rest.p : NULL;
+			rest.p = n_left ? rest.p : nullptr;
 		} else if (token.kind == LITERAL ||
 			   (token.kind == CHARACTER && !follows_digit && !is_separator)) {
 			buf_str(out, token.text);

@@ -130,7 +130,7 @@ struct package *package_open(FILE *file, struct err *err)
 	}
 	p->allowed_bytes = fstat(fd, &packed) == 0 ? packed.st_size * EXPANSION_MAX : 0;
 	p->allowed_bytes = MAX(p->allowed_bytes, ALLOWED_BYTES_MIN);
-	p->zip = zip_fdopen(fd, 0, NULL);
+	p->zip = zip_fdopen(fd, 0, nullptr);
 	if (!p->zip) {
 		close(fd);
 		package_fail(p, "it is cut off, or not a ZIP archive");
@@ -256,7 +256,7 @@ struct str package_attribute(const char **attributes, const char *name)
 	for (; *attributes; attributes += 2)
 		if (is_name(local_name(attributes[0]), name))
 			return str_c(attributes[1]);
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 bool package_flag(const char **attributes, const char *name)
@@ -279,7 +279,7 @@ static void on_open(void *package, const char *name, const char **attributes)
 	struct package *p = package;
 	const char *element = local_name(name);
 
-	p->text = NULL;
+	p->text = nullptr;
 	if (++p->depth > DEPTH_MAX)
 		package_fail(p, "its XML is nested too deeply");
 	if (++p->n_tag > TAGS_MAX)
@@ -298,7 +298,7 @@ static void on_close(void *package, const char *name)
 		package_refuse(p, ST_INVALID, "", "a cell is over 8 MiB");
 	else if (p->text)
 		unescape(p->text, p->text_at);
-	p->text = NULL;
+	p->text = nullptr;
 	if (!p->ignored_depth && !p->is_stopped && p->reader.close)
 		p->reader.close(p->reader.owner, local_name(name));
 	if (p->depth-- == p->ignored_depth)
@@ -342,13 +342,13 @@ void package_read(struct package *p, const char *part, struct part_reader reader
 		return;
 	zip_file_t *file = zip_stat_index(p->zip, (zip_uint64_t)locate(p, part), 0, &stated) == 0
 				   ? zip_fopen_index(p->zip, stated.index, 0)
-				   : NULL;
+				   : nullptr;
 
 	if (!file) {
 		package_fail(p, "a part is missing, or cannot be unpacked");
 		return;
 	}
-	p->parser = mem_must(XML_ParserCreate(NULL));
+	p->parser = mem_must(XML_ParserCreate(nullptr));
 	p->reader = reader;
 	p->is_stopped = false;
 	p->depth = p->ignored_depth = 0;
@@ -358,7 +358,7 @@ void package_read(struct package *p, const char *part, struct part_reader reader
 	XML_SetStartDoctypeDeclHandler(p->parser, on_doctype);
 	parse(p, file, stated.size);
 	XML_ParserFree(p->parser);
-	p->parser = NULL;
-	p->text = NULL;
+	p->parser = nullptr;
+	p->text = nullptr;
 	zip_fclose(file);
 }

@@ -286,7 +286,7 @@ void sheet_rewind(struct sheet *s, int n_column)
 	s->n_column = MIN(s->n_cover - 1, n_column);
 	s->n_begun = 0;
 	for (int i = 0; i < s->n_cover; i++)
-		s->cover[i].merge = NULL;
+		s->cover[i].merge = nullptr;
 	if (s->spool)
 		rewind(s->spool);
 }
@@ -317,7 +317,7 @@ static bool read_cells(struct sheet *s)
 				CELL_NUMBER; /* this library did calculate, so its 0 is a result */
 		if (cell.column < s->n_column && (text.n || cell.type == CELL_NO_RESULT))
 			s->cell[cell.column] = (struct cell){
-				cell.type, text, book->n_style ? book->style[cell.style] : NULL,
+				cell.type, text, book->n_style ? book->style[cell.style] : nullptr,
 				.is_1904 = book->is_1904};
 	}
 	return true;

@@ -33,7 +33,7 @@ static void put_list(struct json_out *o, const struct message_argument *argument
 {
 	json_open(o, argument->name, '[');
 	for (int i = 0; i < argument->list->n; i++) {
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		put_text(o, "text", argument->list->text[i]);
 		if (i == 0)
 			json_put_bool(o, "first", true);
@@ -50,7 +50,7 @@ struct check_message check_message_new(struct arena *a, enum message_id id,
 	struct buf json = BUF(TEXT_BYTES_MAX);
 	struct json_out o = {.buf = &json};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	for (; argument->name; argument++) {
 		if (argument->list)
 			put_list(&o, argument);
@@ -66,7 +66,7 @@ struct check_message check_message_new(struct arena *a, enum message_id id,
 /* The result is NULL if there are none. */
 static struct json *arguments_of(struct check_message message)
 {
-	struct json *arguments = NULL;
+	struct json *arguments = nullptr;
 	struct err err;
 
 	if (message.arguments.p && json_read(message.arguments, &arguments, &err) != JSON_OK)
@@ -89,8 +89,8 @@ struct check_message check_message_about(struct arena *a, struct check_message m
 	}
 	if (match != ITEM_IS_PASSAGE)
 		passage = text_fold(a, passage);
-	json_open(&o, NULL, '{');
-	json_put_members(&o, arguments, (const char *const[]){"found", "n", NULL});
+	json_open(&o, nullptr, '{');
+	json_put_members(&o, arguments, (const char *const[]){"found", "n", nullptr});
 	json_open(&o, "found", '[');
 	for (size_t i = 0; i < json_size(found); i++) {
 		const struct json *item = json_item(found, i);
@@ -101,8 +101,8 @@ struct check_message check_message_about(struct arena *a, struct check_message m
 		if (match == ITEM_IN_FOLDED_PASSAGE ? str_find(passage, text, 0) < 0
 						    : !str_eq(passage, text))
 			continue;
-		json_open(&o, NULL, '{');
-		json_put_members(&o, item, (const char *const[]){"first", NULL});
+		json_open(&o, nullptr, '{');
+		json_put_members(&o, item, (const char *const[]){"first", nullptr});
 		json_put_bool(&o, "first", ++*n == 1);
 		json_close(&o, '}');
 	}
@@ -175,7 +175,7 @@ bool catalog_put(enum language language, struct check_message message, const cha
 	arena_free(scratch);
 	json_free(arguments);
 	buf_release(&wording.number);
-	return entry.p != NULL;
+	return entry.p != nullptr;
 }
 
 struct str catalog_text(struct arena *a, enum language language, struct check_message message)

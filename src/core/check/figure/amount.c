@@ -106,7 +106,7 @@ static struct word_match multiplier_after(const struct scanner *s, size_t end, b
  * came before it and is smaller. A double is exact enough, because the result is rounded. */
 static struct number multiplied(const struct scanner *s, struct number number, bool has_currency)
 {
-	double part[PARTS_MAX] = {strtod(number.value.p, NULL)}, sum = 0;
+	double part[PARTS_MAX] = {strtod(number.value.p, nullptr)}, sum = 0;
 	size_t end = number.end;
 	int n = 1, exponent = number.exponent;
 
@@ -132,7 +132,7 @@ static struct number multiplied(const struct scanner *s, struct number number, b
 		const struct number rest = number_at(s, next.end - (size_t)next.n);
 
 		if (digit_at(s, end) || word_after(s, WORD_MULTIPLIER, rest.end).word) {
-			part[n - 1] = strtod(rest.value.p, NULL);
+			part[n - 1] = strtod(rest.value.p, nullptr);
 			end = rest.end;
 			exponent = rest.exponent;
 		}
@@ -201,7 +201,7 @@ static struct word_match sign_after(const struct scanner *s, enum word_kind kind
 	const struct word_match m = word_after(s, kind, end);
 	const bool is_next = m.word && m.at > end && digit_at(s, m.end);
 
-	return is_next ? (struct word_match){NULL, end, end} : m;
+	return is_next ? (struct word_match){nullptr, end, end} : m;
 }
 
 /* A multiplier may end in a period, or take a preposition: "3 Mio. €", "3 millions d'euros". */
@@ -213,7 +213,7 @@ static struct word_match currency_after_multiplier(const struct scanner *s, size
 	const struct word_match m = sign_after(
 		s, WORD_CURRENCY, has_preposition ? skip_over(s, word_end, "'") : end + has_period);
 
-	return m.word ? m : (struct word_match){NULL, end, end};
+	return m.word ? m : (struct word_match){nullptr, end, end};
 }
 
 /* Only a symbol or a code stands before its number. A minus sign may come between a symbol and the
@@ -225,7 +225,7 @@ static struct word_match currency_before(const struct scanner *s, size_t at)
 
 	if (!m.word || m.word->form != FORM_ABBREVIATED || is_foreign_letter(s, m) ||
 	    (has_hyphen && locale_is_letter(peek(s, at - 2))))
-		return (struct word_match){NULL, at, at};
+		return (struct word_match){nullptr, at, at};
 	return m;
 }
 
@@ -236,7 +236,7 @@ static void read_signs(const struct scanner *s, struct scanned *f, struct interp
 					among_at(s, f->end + 1, "-~") &&
 					!digit_at(s, f->end + 2); /* 49,- */
 	const size_t end = f->end + (has_dash_for_cents ? strlen(",-") : 0);
-	const struct word_match none = {NULL, end, end};
+	const struct word_match none = {nullptr, end, end};
 	struct word_match before = currency_before(s, f->at);
 	struct word_match after = sign_after(s, WORD_CURRENCY, end);
 
@@ -248,7 +248,7 @@ static void read_signs(const struct scanner *s, struct scanned *f, struct interp
 		/* "$49 EUR" contradicts itself, but "$49 all told" does not. */
 		if (count_capitals(s, after.at, after.end) == strlen("EUR")) {
 			r->assumed_currencies = STR_OF("");
-			after.word = NULL;
+			after.word = nullptr;
 		} else {
 			after = none;
 		}
@@ -280,7 +280,7 @@ static struct str negated(struct arena *a, struct str value)
 void scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 {
 	const struct number bare = number_at(s, at);
-	struct number number = multiplied(s, bare, currency_before(s, at).word != NULL);
+	struct number number = multiplied(s, bare, currency_before(s, at).word != nullptr);
 	struct interpretation r = {.kind = INTERPRETATION_NUMBER,
 				   .scale = number.exponent - bare.exponent};
 

@@ -27,7 +27,7 @@ static const char *const money_stems[] = {
 	"uberweis", "gutschrift", "guthaben", "saldo", "kaution", "zinsen",  "料金",	 "金額",
 	"代金",	    "返金",	  "入金",     "送金",  "延滞金",  "違約金",  "手数料",	 "送料",
 	"費用",	    "会費",	  "価格",     "値段",  "残高",	  "合計",    "総額",	 "請求",
-	"払",	    "振込",	  "振り込",   "割引",  NULL};
+	"払",	    "振込",	  "振り込",   "割引",  nullptr};
 
 /* Units that are neither a duration nor an English plural. */
 #define UNITS "kg g mg lb oz km m cm mm ft mi l ml kb mb gb tb kwh x people children feet raten"
@@ -57,7 +57,7 @@ bool name_is_for_money(struct arena *scratch, struct str name)
 
 	for (struct str rest = text_snake_case(scratch, name); name.n && rest.p;)
 		str_part(&rest, "_", &word);
-	return word.n && is_for_money(locale_plain(scratch, word, NULL));
+	return word.n && is_for_money(locale_plain(scratch, word, nullptr));
 }
 
 /* ---- the words around a number ---- */

@@ -252,7 +252,7 @@ static bool supports(struct evidence *e, const struct citation *c, const struct 
 static const struct citation *find_wrong(struct evidence *e, struct citations cited,
 					 struct span figure, const struct forms *forms)
 {
-	const struct citation *wrong = NULL, *const end = cited.item + cited.n;
+	const struct citation *wrong = nullptr, *const end = cited.item + cited.n;
 
 	for (const struct citation *c = cited.item; c < end; c++)
 		if (c->pages.n && (!wrong || wrong->bracket.at < figure.at) &&
@@ -260,8 +260,8 @@ static const struct citation *find_wrong(struct evidence *e, struct citations ci
 			wrong = c;
 	for (const struct citation *c = cited.item; wrong && c < end; c++)
 		if (supports(e, c, forms))
-			return NULL;
-	return wrong && !may_have(index_of(e, OTHER_TEXTS), forms, 0, INT32_MAX) ? wrong : NULL;
+			return nullptr;
+	return wrong && !may_have(index_of(e, OTHER_TEXTS), forms, 0, INT32_MAX) ? wrong : nullptr;
 }
 
 int64_t misplaced_page(struct evidence *e, const struct misplaced *m)
@@ -379,7 +379,7 @@ struct misplaced_figures figures_misplaced(struct arena *a, struct checked *chec
 	struct claim *claim = (void *)arena_take(a, &claims).p;
 
 	if (n > 0)
-		claims_prove(a, checked, claim, n, true, NULL);
+		claims_prove(a, checked, claim, n, true, nullptr);
 	for (int i = 0; i < n; i++) {
 		/* A formula that only repeats the figure says nothing about its page. */
 		if (claim[i].proof == PROOF_COMPUTED && !claim[i].evaluation->is_one_operand)

@@ -17,7 +17,7 @@ enum { MONDAY = 0, FRIDAY = 4, SUNDAY = 6, NAME_BYTES_MAX = 40 };
 enum { HOLIDAYS_MAX = 3 }; /* in one period of business days */
 enum { BUSINESS_DAYS = (2 << FRIDAY) - 1 };
 
-const char *const unit_names[UNIT_OTHER] = {NULL,    "hour", "day",	    "week",
+const char *const unit_names[UNIT_OTHER] = {nullptr,    "hour", "day",	    "week",
 					    "month", "year", "business day"};
 
 struct day quantity_day(struct quantity date)
@@ -193,7 +193,7 @@ bool calendar_function_named(struct calculator *c, struct str written, struct fu
 
 	if (written.n > NAME_BYTES_MAX)
 		return false;
-	struct str name = locale_plain(c->a, written, NULL);
+	struct str name = locale_plain(c->a, written, nullptr);
 	char *letters = (char *)name.p;
 	size_t n = 0;
 
@@ -242,7 +242,7 @@ static void look_up_call(struct evidence *e, const struct function *f, struct qu
 	/* The job names the month, or the one that its end leads into: "until the end of May". */
 	if (f->months == 1 && date.seeks_month &&
 	    job->months & (1 << from.month | (f->direction > 0) << (from.month % 12 + 1)))
-		*unknown = str_c(NULL);
+		*unknown = str_c(nullptr);
 	if (f->months ? !(job->units & (1 << UNIT_MONTH | 1 << UNIT_YEAR)) && !job->months
 		      : !(f->weekdays & weekdays_of_job(e)))
 		*unknown = f->name;

@@ -14,7 +14,7 @@
 
 enum { PASSES_MAX = 5 }; /* a formula may use a result that is listed after it */
 enum { RESULT_PLACES = 4, STEPS_MIN = 4, DAYS_MAX = 31 };
-static const char *const proposal_marks[] = {"proposed", "Proposed", "提案", NULL};
+static const char *const proposal_marks[] = {"proposed", "Proposed", "提案", nullptr};
 
 /* A calculation that is being checked. */
 struct work {
@@ -225,7 +225,7 @@ static bool proves_target(const struct work *w)
  * first. */
 static void read_formula(struct calculator *c, struct work *w)
 {
-	const struct interpretation *amount = w->target->amount.value.p ? &w->target->amount : NULL;
+	const struct interpretation *amount = w->target->amount.value.p ? &w->target->amount : nullptr;
 	struct work other = *w;
 
 	c->reads_mantissas = false;
@@ -378,7 +378,7 @@ static bool is_settled(const struct work *w)
 
 static void prove(struct claim *claim, const struct work *work, int n_work)
 {
-	const struct work *right = NULL, *invalid = NULL, *stray = NULL, *wrong = NULL;
+	const struct work *right = nullptr, *invalid = nullptr, *stray = nullptr, *wrong = nullptr;
 
 	for (const struct work *w = work; w < work + n_work; w++) {
 		const bool is_named = is_about(w, claim);
@@ -425,7 +425,7 @@ static void reuse_proofs(struct calculator *c, struct claim *claim, int n)
 	for (int i = 0; i < proofs.n; i++) {
 		struct evaluation *e = arena_alloc(c->a, sizeof(*e));
 
-		*e = formula_evaluate(c, proofs.text[i], NULL);
+		*e = formula_evaluate(c, proofs.text[i], nullptr);
 		if (e->fault || !e->result.is_date || e->result.lacks_day)
 			continue;
 		c->proven[c->n_proven++] = (struct proven){.evaluation = e, .is_in_text = true};

@@ -90,7 +90,7 @@ static size_t take_operand(struct formula *f, struct str text, struct operand_co
 		const struct str part = str_trim(str_sub(text, 0, end[n]));
 		const enum fault fault = f->rules ? f->rules->operand(f->c, part, operand)
 						  : operand_read(f->c, part, &context, operand);
-		const bool has_value = operand->quantity.value.text != NULL;
+		const bool has_value = operand->quantity.value.text != nullptr;
 
 		if (fault == FAULT_OPERAND && !has_value && n > 0)
 			continue;
@@ -322,7 +322,7 @@ static struct survey survey_of(const struct formula *f)
 	for (const struct token *t = f->token; t < f->token + f->n_token; t++) {
 		const struct operand *o = &t->operand;
 		const struct str bare =
-			str_c(o->kind == INTERPRETATION_NUMBER ? o->quantity.value.text : NULL);
+			str_c(o->kind == INTERPRETATION_NUMBER ? o->quantity.value.text : nullptr);
 
 		s.n_figure += !t->op && !o->quantity.is_constant;
 		s.n_percent += o->kind == INTERPRETATION_PERCENT && !o->quantity.is_constant;
@@ -427,7 +427,7 @@ static struct str without_scaling(struct str formula, int scale)
 	return str_starts(divisor, "1") && str_only(str_sub(divisor, 1, divisor.n), "0,. ") &&
 			       str_count(divisor, '0') == (size_t)scale
 		       ? str_sub(formula, 0, at)
-		       : str_c(NULL);
+		       : str_c(nullptr);
 }
 
 static struct evaluation evaluate_in_any_scale(struct calculator *c, struct str formula,
@@ -448,7 +448,7 @@ static struct evaluation evaluate_in_any_scale(struct calculator *c, struct str 
 /* People round to steps such as 0.05, 0.25 and 100. Any other could make a result any amount. */
 static bool is_round_step(struct str step)
 {
-	static const char *const digits[] = {"1", "2", "2.5", "25", "5", NULL};
+	static const char *const digits[] = {"1", "2", "2.5", "25", "5", nullptr};
 
 	while (step.n && strchr("0.", step.p[0]))
 		step = str_sub(step, 1, step.n);

@@ -37,7 +37,7 @@ static struct word_match longest_at(const struct scanner *s, enum word_kind kind
 		    !(must_be_whole && is_inside_word(s, match[n].end)))
 			return match[n];
 	}
-	return (struct word_match){NULL, at, at};
+	return (struct word_match){nullptr, at, at};
 }
 
 static struct numeral part_at(const struct scanner *s, size_t at)

@@ -67,7 +67,7 @@ static struct str without_plus(struct str digits, bool *is_international)
 
 bool digits_are_same(struct str a, struct str b)
 {
-	static const char *const trunk_prefixes[] = {"", "0", "1", "8", NULL};
+	static const char *const trunk_prefixes[] = {"", "0", "1", "8", nullptr};
 	bool a_is_long, b_is_long;
 
 	if (a.n < PHONE_TAIL || b.n < PHONE_TAIL)

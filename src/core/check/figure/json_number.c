@@ -49,7 +49,7 @@ bool name_has_word(struct str name, const char *words)
 bool scan_json_number(const struct scanner *s, size_t at, struct scanned *f)
 {
 	const struct json_number *number =
-		s->numbers.n == 0 ? NULL
+		s->numbers.n == 0 ? nullptr
 				  : bsearch(&s->origin[at], s->numbers.item, (size_t)s->numbers.n,
 					    sizeof(*number), number_order);
 
@@ -57,7 +57,7 @@ bool scan_json_number(const struct scanner *s, size_t at, struct scanned *f)
 		return false;
 	const struct str written = span_text(s->text, number->span);
 	const struct str read = value_read_number(
-		s->arena, NULL, written, &(struct value_context){.is_json_number = true}, NULL);
+		s->arena, nullptr, written, &(struct value_context){.is_json_number = true}, nullptr);
 	const struct str value = read.p ? read : written;
 	const struct str precise = str_has_any(written, "eE") ? value : written;
 	const struct str key = number->key.n ? text_snake_case(s->arena, number->key) : STR_OF("");

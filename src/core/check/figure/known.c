@@ -324,9 +324,9 @@ static struct entry copy_of(struct arena *a, struct entry e)
 	e.key.text = arena_str(a, e.key.text);
 	e.key.word = arena_str(a, e.key.word);
 	e.interpretation.value =
-		e.key.kind == KEY_PHONE ? arena_str(a, e.interpretation.value) : str_c(NULL);
+		e.key.kind == KEY_PHONE ? arena_str(a, e.interpretation.value) : str_c(nullptr);
 	e.interpretation.zone = arena_str(a, e.interpretation.zone);
-	e.interpretation.unit = e.interpretation.label = str_c(NULL);
+	e.interpretation.unit = e.interpretation.label = str_c(nullptr);
 	return e;
 }
 
@@ -386,7 +386,7 @@ static bool has_same_zone(struct arena *a, const struct interpretation *r, const
 	if (!is_typed(e)) /* a timestamp in a text is not the reader's time */
 		return r->zone.n ? str_eq(r->zone, known->zone) : !known->has_offset;
 	/* An abbreviation is known only from the way in which the variable is shown. */
-	return !r->zone.n || str_has(locale_plain(a, e->text->variable->value, NULL),
+	return !r->zone.n || str_has(locale_plain(a, e->text->variable->value, nullptr),
 				     arena_printf(a, " %.*s", STR_ARG(r->zone)).p);
 }
 
@@ -437,7 +437,7 @@ static const struct entry *original_of(struct arena *a, struct evidence *e, cons
 {
 	struct key key[KEYS_MAX];
 	const int n_key = keys_of(r, key);
-	const struct entry *by_value = NULL;
+	const struct entry *by_value = nullptr;
 
 	for (int k = 0; k < n_key; k++) {
 		size_t n;
@@ -453,7 +453,7 @@ static const struct entry *original_of(struct arena *a, struct evidence *e, cons
 		}
 	}
 	/* The 2 of "2 p.m." is hardly the job's 2. */
-	return f->interpretation[0].kind == INTERPRETATION_NUMBER ? by_value : NULL;
+	return f->interpretation[0].kind == INTERPRETATION_NUMBER ? by_value : nullptr;
 }
 
 struct str known_source(struct arena *a, struct evidence *e, const struct scanned *f,
@@ -461,12 +461,12 @@ struct str known_source(struct arena *a, struct evidence *e, const struct scanne
 {
 	for (const struct interpretation *r = f->interpretation;
 	     r < f->interpretation + f->n_interpretation; r++) {
-		const struct entry *original = r->is_guess ? NULL : original_of(a, e, f, r, cited);
+		const struct entry *original = r->is_guess ? nullptr : original_of(a, e, f, r, cited);
 
 		if (original)
 			return original->text->source;
 	}
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 source_set known_sources(struct arena *a, struct evidence *e, const struct scanned *f)
@@ -496,7 +496,7 @@ struct str known_cell_source(struct evidence *e, struct str value)
 	     n-- > 0; entry++)
 		if (entry->is_cell && entry->interpretation.kind == INTERPRETATION_NUMBER)
 			return entry->text->source;
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 const struct interpretation *known_with_mantissa(struct evidence *e, struct str mantissa, size_t i)
@@ -504,7 +504,7 @@ const struct interpretation *known_with_mantissa(struct evidence *e, struct str 
 	size_t n;
 	const struct entry *entry = find(e, (struct key){KEY_MANTISSA, .text = mantissa}, &n);
 
-	return i < n ? &entry[i].interpretation : NULL;
+	return i < n ? &entry[i].interpretation : nullptr;
 }
 
 struct str known_opposite(struct arena *a, struct evidence *e, const struct scanned *f)
@@ -513,10 +513,10 @@ struct str known_opposite(struct arena *a, struct evidence *e, const struct scan
 
 	if ((r.kind != INTERPRETATION_MONEY && r.kind != INTERPRETATION_PERCENT) ||
 	    known_has_bare(e, &r))
-		return str_c(NULL);
+		return str_c(nullptr);
 	r.value = str_starts(r.value, "-") ? interpretation_magnitude(&r)
 					   : arena_printf(a, "-%.*s", STR_ARG(r.value));
-	return original_of(a, e, f, &r, 0) || known_has_bare(e, &r) ? r.value : str_c(NULL);
+	return original_of(a, e, f, &r, 0) || known_has_bare(e, &r) ? r.value : str_c(nullptr);
 }
 
 bool known_figure(struct evidence *e, const struct interpretation *wanted, size_t i,
@@ -548,7 +548,7 @@ bool known_has_bare(struct evidence *e, const struct interpretation *amount)
 bool known_may_be_rounded(struct checked *checked, const struct interpretation *amount)
 {
 	const struct known_figures *index = index_of(checked->evidence);
-	const double rounded = strtod(amount->value.p, NULL), step = pow(10, amount->exponent);
+	const double rounded = strtod(amount->value.p, nullptr), step = pow(10, amount->exponent);
 
 	if (!amount->scale || !limit_allows_search(checked, index->n * sizeof(struct entry)))
 		return false;
@@ -557,7 +557,7 @@ bool known_may_be_rounded(struct checked *checked, const struct interpretation *
 		    !currencies_overlap(amount->currencies, e->interpretation.currencies))
 			continue;
 
-		const double error = fabs(strtod(e->key.text.p, NULL) - rounded);
+		const double error = fabs(strtod(e->key.text.p, nullptr) - rounded);
 
 		if (error < step && error <= rounded / ROUNDING_SHARE)
 			return true;

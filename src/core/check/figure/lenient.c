@@ -53,7 +53,7 @@ static bool continues_amount(struct scanner s, size_t at)
 		return false;
 	while (digit_at(&s, at - 1) || (among_at(&s, at - 1, ",.") && digit_at(&s, at - 2)))
 		at--;
-	return word_before(&s, WORD_CURRENCY, at).word != NULL;
+	return word_before(&s, WORD_CURRENCY, at).word != nullptr;
 }
 
 /* "365,000" is exact enough to be acted on, unlike the "10,000" of a slogan. */
@@ -161,7 +161,7 @@ static const struct variable *find_in_cents(struct arena *a, struct evidence *e,
 	for (size_t i = 0; known_figure(e, &cents, i, &known); i++)
 		if (known.variable && is_in_cents(a, known.variable))
 			return known.variable;
-	return NULL;
+	return nullptr;
 }
 
 struct str lenient_source(struct arena *a, struct evidence *e, const struct scanned *f)
@@ -171,7 +171,7 @@ struct str lenient_source(struct arena *a, struct evidence *e, const struct scan
 
 	if ((r->kind != INTERPRETATION_MONEY && r->kind != INTERPRETATION_PERCENT) ||
 	    has_other_currency(a, e->spec, r))
-		return str_c(NULL);
+		return str_c(nullptr);
 	for (size_t i = 0; known_figure(e, r, i, &known); i++)
 		if (known.variable && known.interpretation->kind == INTERPRETATION_NUMBER &&
 		    !(known.interpretation->durations & ~NO_DURATION) &&
@@ -179,9 +179,9 @@ struct str lenient_source(struct arena *a, struct evidence *e, const struct scan
 		    !is_only_part(known.variable, r) && !is_named_otherwise(a, known.variable, r))
 			return arena_printf(a, "variables.%.*s", STR_ARG(known.variable->name));
 
-	const struct variable *v = r->kind == INTERPRETATION_MONEY ? find_in_cents(a, e, r) : NULL;
+	const struct variable *v = r->kind == INTERPRETATION_MONEY ? find_in_cents(a, e, r) : nullptr;
 
-	return v ? arena_printf(a, "variables.%.*s", STR_ARG(v->name)) : str_c(NULL);
+	return v ? arena_printf(a, "variables.%.*s", STR_ARG(v->name)) : str_c(nullptr);
 }
 
 bool lenient_may_be_given(struct arena *a, struct evidence *e, const struct scanned *f)

@@ -37,7 +37,7 @@ static struct str find_verbatim(struct mentions *m, struct str value)
 {
 	const struct scanner *s = &m->scanner;
 
-	value = locale_plain(s->arena, value, NULL);
+	value = locale_plain(s->arena, value, nullptr);
 	for (int64_t at = 0; (at = str_find(s->plain, value, (size_t)at)) >= 0;
 	     at += (int64_t)value.n) {
 		const size_t end = (size_t)at + value.n;
@@ -45,7 +45,7 @@ static struct str find_verbatim(struct mentions *m, struct str value)
 		if (!is_inside_word(s, (size_t)at) && !is_inside_word(s, end))
 			return span_text(s->text, original_span(s, (size_t)at, end));
 	}
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 static void find_lost_links(struct losses *l, struct arena *a)

@@ -101,7 +101,7 @@ static bool is_plain_amount(struct evidence *e, const struct scanner *s, const s
 	if (r->kind != INTERPRETATION_NUMBER || r->exponent != -2 || r->scale)
 		return false;
 	return is_bare_amount(s, f, job_spec_language_code(e->spec)) ||
-	       (fabs(strtod(r->value.p, NULL)) >= PLAIN_AMOUNT_MIN &&
+	       (fabs(strtod(r->value.p, nullptr)) >= PLAIN_AMOUNT_MIN &&
 		(among_at(s, f->end, ".,;\n") || f->end == s->plain.n ||
 		 name_has_word(word, "is was by on for")));
 }
@@ -292,7 +292,7 @@ bool narrow_may_be_given(struct arena *a, struct checked *checked, const struct 
 bool narrow_is_link(struct str text, const struct link *link)
 {
 	static const char *const endings[] = {".com", ".org", ".net", ".gov",	  ".edu", ".eu",
-					      ".uk",  ".de",  ".fr",  ".example", ".jp",  NULL};
+					      ".uk",  ".de",  ".fr",  ".example", ".jp",  nullptr};
 
 	if (link->kind != LINK_URL)
 		return link->kind != LINK_SCRIPT;

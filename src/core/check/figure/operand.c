@@ -29,8 +29,8 @@ enum { NAME_COST_BYTES = 16 }; /* of looking at one variable, for limit_allows_s
 
 /* `operands` in the catalogs describes these for the repair. */
 enum { FACTOR_MAX = 36 };
-static const char *const divisors[] = {"360", "366", NULL}; /* the days of a year */
-static const char *const constants[] = {"1", "2", "4", "7", "12", "24", "52", "60", "365", NULL};
+static const char *const divisors[] = {"360", "366", nullptr}; /* the days of a year */
+static const char *const constants[] = {"1", "2", "4", "7", "12", "24", "52", "60", "365", nullptr};
 
 int power_of_ten(struct str digits)
 {
@@ -146,7 +146,7 @@ static bool set_value(struct calculator *c, const struct interpretation *r, stru
 
 	out->kind = r->kind;
 	out->has_percent_sign = r->kind == INTERPRETATION_PERCENT;
-	out->currencies = r->currencies.n ? r->currencies : str_c(NULL);
+	out->currencies = r->currencies.n ? r->currencies : str_c(nullptr);
 	out->quantity.is_date = r->kind == INTERPRETATION_DATE;
 	if (r->kind != INTERPRETATION_DATE) {
 		out->quantity.value = rational_of_decimal(c->a, r->value);
@@ -222,7 +222,7 @@ static bool read_period(struct calculator *c, const struct variable *v, struct o
 	if (p.n > 0)
 		set_period(c, p, out);
 	out->quantity.is_given = !p.unit;
-	return out->quantity.value.text != NULL;
+	return out->quantity.value.text != nullptr;
 }
 
 static bool read_name(struct calculator *c, struct str name, const struct operand_context *context,
@@ -336,7 +336,7 @@ static bool find_in_job(struct lookup *l)
 			if (r->kind == INTERPRETATION_DATE
 				    ? !accept_date(l, r->date)
 				    : !accept_amount(l, r->kind,
-						     r->currencies.n ? r->currencies : str_c(NULL)))
+						     r->currencies.n ? r->currencies : str_c(nullptr)))
 				continue;
 			if (is_distinctive(l->wanted, r) &&
 			    is_certainly(l->c, l->out, known.variable))
@@ -362,7 +362,7 @@ static bool accept_result(struct lookup *l, const struct proven *p)
 
 	/* Nobody sees an intermediate result, so it may be rounded only slightly. */
 	const bool may_round = p->is_in_text || p->figure.exponent <= -2 || p->figure.value.n >= 4;
-	const struct str value = may_round ? l->wanted->value : str_c(NULL);
+	const struct str value = may_round ? l->wanted->value : str_c(nullptr);
 	const bool is_exact = str_is(str_c(l->out->quantity.value.text),
 				     rational_magnitude(e->result.value).text);
 
@@ -372,7 +372,7 @@ static bool accept_result(struct lookup *l, const struct proven *p)
 		return str_eq(value, p->figure.value) || str_eq(value, p->mantissa) || is_exact;
 	return (str_eq(value, p->figure.value) || is_exact) &&
 	       accept_amount(l, p->figure.kind,
-			     p->figure.kind == INTERPRETATION_PERCENT ? str_c(NULL)
+			     p->figure.kind == INTERPRETATION_PERCENT ? str_c(nullptr)
 								      : e->currencies);
 }
 
@@ -393,7 +393,7 @@ static bool find_result(struct lookup *l, bool is_proposed)
 
 static bool accept_mantissa(struct lookup *l, const struct interpretation *r)
 {
-	if (!accept_amount(l, r->kind, r->currencies.n ? r->currencies : str_c(NULL)))
+	if (!accept_amount(l, r->kind, r->currencies.n ? r->currencies : str_c(nullptr)))
 		return false;
 	l->out->quantity.scale = r->scale;
 	return true;
@@ -496,11 +496,11 @@ static bool is_list_length(struct calculator *c, int length)
 			list = str_sub(v->name, 0, (size_t)at);
 		else if (list.p && str_common_head(v->name, list) == list.n &&
 			 str_starts(str_sub(v->name, list.n, v->name.n), next))
-			list = str_c(NULL);
+			list = str_c(nullptr);
 		else if (list.p)
 			break;
 	}
-	return list.p != NULL;
+	return list.p != nullptr;
 }
 
 static enum fault find_value(struct calculator *c, const struct interpretation *r,

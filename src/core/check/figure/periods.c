@@ -80,7 +80,7 @@ static bool is_acceptable(const struct reader *r, enum word_kind kind, struct wo
 
 static struct word_match longest(const struct reader *r, enum word_kind kind, size_t at)
 {
-	struct word_match best = {NULL, at, at}, match[WORD_MATCHES_MAX];
+	struct word_match best = {nullptr, at, at}, match[WORD_MATCHES_MAX];
 
 	for (int i = 0; i < VOCABULARIES_MAX; i++) {
 		const struct vocabulary *v = r->vocabulary[i];
@@ -115,7 +115,7 @@ static struct word_match qualifier_at(const struct reader *r, size_t at)
 	    (is_long(m.word) &&
 	     (is_long(unit_at(r, m.end).word) || is_long(unit_at(r, m.end + 1).word))))
 		return m;
-	return (struct word_match){NULL, at, at};
+	return (struct word_match){nullptr, at, at};
 }
 
 /* Returns the qualifiers after a unit: "Monatsende", "jours ouvrés", "月末". */
@@ -147,7 +147,7 @@ static struct word_match unit_in(const struct reader *r, size_t at, size_t end, 
 		    (is_counted && is_long(m.word)))
 			return m;
 	}
-	return (struct word_match){NULL, at, at};
+	return (struct word_match){nullptr, at, at};
 }
 
 /* Notes a weekday or a month that is named at @at. Returns the end of a weekday's full name. */
@@ -340,7 +340,7 @@ const struct periods *periods_of_job(struct arena *a, struct evidence *e)
 {
 	struct reader r = reader_of(e, arena_array(a, struct periods, 1));
 	struct arena *scratch = arena_new();
-	const char *language = e->spec->task.n ? language_of(scratch, e->spec->task) : NULL;
+	const char *language = e->spec->task.n ? language_of(scratch, e->spec->task) : nullptr;
 
 	if (language)
 		r.vocabulary[VOCABULARIES_MAX - 1] = locale_vocabulary(str_c(language));

@@ -162,7 +162,7 @@ void scanner_hide_citations(struct scanner *s, const struct job_spec *spec)
  * 1シートあたり, 1인당, 每1个. */
 static bool means_per(const struct scanner *s, const struct scanned *f)
 {
-	static const char *const markers[] = {"あたり", "当たり", "当り", "につき", "당", NULL};
+	static const char *const markers[] = {"あたり", "当たり", "当り", "につき", "당", nullptr};
 
 	if (f->interpretation[0].kind != INTERPRETATION_NUMBER ||
 	    !str_is(plain_between(s, f->at, f->end), "1"))
@@ -375,7 +375,7 @@ static bool is_range_of_days(const struct scanner *s, const struct scanned *from
 {
 	static const char *const joints[] = {"-",    "~",	  " ~ ",     ".-",     ".~",
 					     " to ", " through ", " until ", ". bis ", " au ",
-					     " al ", " a ",	  " tot ",   NULL};
+					     " al ", " a ",	  " tot ",   nullptr};
 	const struct interpretation *a = &from->interpretation[from->n_interpretation - 1];
 	const struct interpretation *b = &to->interpretation[to->n_interpretation - 1];
 	const size_t after = skip_over(s, to->end, " ");

@@ -30,7 +30,7 @@ static const struct known_spellings *spellings_of(struct evidence *e)
 
 	is_boundary[0] = true;
 	for (const struct evidence_text *text = e->first; text; text = text->next) {
-		const struct str plain = locale_plain(scratch, text->seen, NULL);
+		const struct str plain = locale_plain(scratch, text->seen, nullptr);
 
 		for (size_t i = 0; i < plain.n; i++) {
 			if (isalnum((unsigned char)plain.p[i]))

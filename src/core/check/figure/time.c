@@ -135,7 +135,7 @@ bool scan_time(const struct scanner *s, size_t at, struct scanned *f)
 		period = word_before(s, WORD_DAY_PERIOD, at);
 	/* "AM" follows a time. Before a number it is another word, as in German "am 12.05." */
 	if (period.at < at && period.end - period.at <= strlen("am"))
-		period.word = NULL;
+		period.word = nullptr;
 	if ((!c.has_minutes && !c.has_unit && !period.word) || c.minute > DAY ||
 	    (among_at(s, c.end, ".,") && digit_at(s, c.end + 1) && !c.is_marked))
 		return false;

@@ -59,7 +59,7 @@ static int count_whole_digits(const struct interpretation *r)
 /* The "9.30" of "9.30 to 5 pm" and of "9.30-17.00 Uhr". */
 static bool opens_hours(const struct scanner *s, const struct scanned *f)
 {
-	static const char *const joints[] = {"-", "~", "to", "until", "and", "bis", "und", NULL};
+	static const char *const joints[] = {"-", "~", "to", "until", "and", "bis", "und", nullptr};
 	bool may_be_time = false;
 
 	for (int i = 0; i < f->n_interpretation; i++)
@@ -212,7 +212,7 @@ static struct placed place(const struct scanner *s, struct evidence *evidence, s
 			       .is_duration = r->durations != 0,
 			       .is_copied = !is_malformed && is_copied,
 			       .is_given =
-				       known_source(s->arena, evidence, &f, ALL_SOURCES).p != NULL,
+				       known_source(s->arena, evidence, &f, ALL_SOURCES).p != nullptr,
 			       .unit = r->unit,
 			       .before = neighbor(s, f.at, false),
 			       .after = neighbor(s, f.end, true)};
@@ -417,7 +417,7 @@ static struct evidence *with_whole_sources(struct arena *a, const struct job_spe
 {
 	struct job_spec *whole = memcpy(arena_alloc(a, sizeof(*spec)), spec, sizeof(*spec));
 
-	whole->excerpts = NULL;
+	whole->excerpts = nullptr;
 	return evidence_new(a, whole);
 }
 
@@ -427,14 +427,14 @@ struct str figure_unseen_source(struct arena *a, struct evidence *e, struct str 
 	struct scanned f;
 
 	if (!e->spec->excerpts || !scan_next(&scanner, &f) || known_source(a, e, &f, 0).p)
-		return str_c(NULL);
+		return str_c(nullptr);
 	if (!e->whole)
 		e->whole = with_whole_sources(e->arena, e->spec);
 
 	const struct str source = known_source(a, e->whole, &f, 0);
 
 	return str_starts(source, "sources.") ? str_sub(source, strlen("sources."), source.n)
-					      : str_c(NULL);
+					      : str_c(nullptr);
 }
 
 void figures_keep_copied(struct evidence *e, struct str draft)

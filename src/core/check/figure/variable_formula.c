@@ -30,7 +30,7 @@ struct computation {
 };
 
 #define PROBLEM(c, ...)                                                                            \
-	ERR_SET(*(c)->declared->problem.text ? NULL : &(c)->declared->problem,                     \
+	ERR_SET(*(c)->declared->problem.text ? nullptr : &(c)->declared->problem,                     \
 		(struct quantity){0}, __VA_ARGS__)
 
 /* ---- operands ---- */
@@ -232,7 +232,7 @@ static struct quantity declared_call(struct calculator *c, const struct function
 {
 	if (!date.is_date || date.unit)
 		return PROBLEM(c, "%.*s() needs a date", STR_ARG(f->name));
-	return typed_date(calendar_call(c, f, date, NULL), date.varies);
+	return typed_date(calendar_call(c, f, date, nullptr), date.varies);
 }
 
 static const struct declared_rules rules = {declared_operand, declared_apply, declared_call};
@@ -282,7 +282,7 @@ static const char *find_mismatch(const struct computation *d, const struct value
 		return "only a number can be rounded, to a positive step such as ~ 0.05";
 	if (d->divides && !step.p && type < VARIABLE_MONEY)
 		return "it divides, so say how to round: end it with a step such as ~ 1 or ~ 0.01";
-	return NULL;
+	return nullptr;
 }
 
 /* Returns the result like variable.exact, or absent if it is out of range. */
@@ -293,7 +293,7 @@ static struct str rounded(struct arena *a, enum variable_type type, struct quant
 	struct rational value = result.value;
 
 	if (type == VARIABLE_DATE)
-		return value.text ? day_text(a, day) : str_c(NULL);
+		return value.text ? day_text(a, day) : str_c(nullptr);
 	if (type == VARIABLE_PERCENT)
 		value = rational_apply(a, value, '*', rational_of_int(a, 100));
 	if (!step.p)

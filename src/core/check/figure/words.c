@@ -127,9 +127,9 @@ static bool is_english_multiplier(const struct scanner *s, struct word_match m)
 static struct word_match word_at(const struct scanner *s, enum word_kind kind, size_t at)
 {
 	const bool is_local = kind == WORD_WEEKDAY || kind == WORD_NUMERAL;
-	struct word_match best = {NULL, at, at}, match[WORD_MATCHES_MAX];
+	struct word_match best = {nullptr, at, at}, match[WORD_MATCHES_MAX];
 
-	for (const struct vocabulary *v = s->vocabulary; v; v = is_local ? NULL : v->english) {
+	for (const struct vocabulary *v = s->vocabulary; v; v = is_local ? nullptr : v->english) {
 		for (int n = locale_words_at(v, kind, s->plain, at, match); n-- > 0;)
 			if (accept(s, kind, &match[n]) &&
 			    (match[n].end > best.end ||
@@ -144,7 +144,7 @@ static struct word_match word_at(const struct scanner *s, enum word_kind kind, s
 			if (match[n].word->form == FORM_FULL && accept(s, kind, &match[n]))
 				best = (struct word_match){match[n].word, at, match[n].end};
 	if (best.word && is_inside_word(s, at))
-		best.word = NULL;
+		best.word = nullptr;
 	return best;
 }
 
@@ -152,13 +152,13 @@ struct word_match word_after(const struct scanner *s, enum word_kind kind, size_
 {
 	const struct word_match m = word_at(s, kind, skip_over(s, at, BLANKS));
 
-	return m.word ? m : (struct word_match){NULL, at, at};
+	return m.word ? m : (struct word_match){nullptr, at, at};
 }
 
 struct word_match word_before(const struct scanner *s, enum word_kind kind, size_t end)
 {
 	const size_t last = skip_back(s, end, BLANKS);
-	struct word_match best = {NULL, end, end};
+	struct word_match best = {nullptr, end, end};
 	int n_space = 0;
 
 	for (size_t at = last; at > s->floor && last - at < LETTER_BYTES_MAX && n_space < 2;) {

@@ -14,9 +14,9 @@
 enum { LABEL_BYTES_MAX = 63, SHORT_WORD_MAX = 3 };
 
 /* RFC 2606. The public suffix list omits them. */
-static const char *const reserved_domains[] = {"example", "test", "invalid", "localhost", NULL};
+static const char *const reserved_domains[] = {"example", "test", "invalid", "localhost", nullptr};
 /* Hosts that are nearly always words. */
-static const char *const words[] = {"asp.net", "vb.net", "dr.med", "gent.ma", "gent.mo", NULL};
+static const char *const words[] = {"asp.net", "vb.net", "dr.med", "gent.ma", "gent.mo", nullptr};
 
 bool is_top_level_domain(struct link_finder *f, size_t from, size_t to)
 {

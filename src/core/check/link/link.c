@@ -21,9 +21,9 @@ enum { BRACKET_DEPTH_MAX = 2 }; /* limits how often text after an unclosed brack
 enum { PHONE_DIGITS_MIN = 9 };
 
 /* Browsers need no slashes after these schemes. */
-static const char *const web_schemes[] = {"http", "https", "ftp", "ws", "wss", NULL};
+static const char *const web_schemes[] = {"http", "https", "ftp", "ws", "wss", nullptr};
 static const char *const script_schemes[] = {"javascript", "vbscript", "data",
-					     "file",	   "blob",     NULL};
+					     "file",	   "blob",     nullptr};
 
 /* ---- the parts around a host ---- */
 

@@ -54,12 +54,12 @@ struct str check_phone_source(struct checked *checked, const struct job_spec *sp
 	const struct evidence *evidence = check_evidence(checked, spec);
 
 	if (!limit_allows_search(checked, evidence->search_bytes))
-		return str_c(NULL);
+		return str_c(nullptr);
 	for (const struct evidence_text *t = evidence->first; t; t = t->next) {
 		const bool is_only_number = str_only(t->text, "+0123456789" SEPARATORS);
 
 		if ((t->trust >= trust || is_only_number) && has_number(t->text, link->key))
 			return t->source;
 	}
-	return str_c(NULL);
+	return str_c(nullptr);
 }

@@ -39,7 +39,7 @@ static bool is_footnote_mark(const struct builder *b, struct token raised)
 	static const char *const units[] = {"mm",    "cm",     "dm",	"km",	  "nm",	   "µm",
 					    "μm",    "um",     "in",	"ft",	  "yd",	   "mi",
 					    "sec",   "mc",     "kg",	"mol",	  "inch",  "feet",
-					    "meter", "meters", "metre", "metres", "miles", NULL};
+					    "meter", "meters", "metre", "metres", "miles", nullptr};
 	const struct str text = b->key.source;
 	const struct str before = str_sub(text, b->previous.at, b->previous.end - b->previous.at);
 	const bool is_year =

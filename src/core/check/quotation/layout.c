@@ -98,14 +98,14 @@ static struct key_line *next_numbered(const struct layout *l, struct key_line *l
 	const int64_t number = line_number(l, line);
 
 	if (number == NO_NUMBER)
-		return NULL;
+		return nullptr;
 	const bool stands_alone = str_only(key_of(l, line), "0123456789");
 
 	for (struct key_line *next = line + 1; next < end && next <= line + 1 + stands_alone;
 	     next++)
 		if (line_number(l, next) == number + 1)
 			return next;
-	return NULL;
+	return nullptr;
 }
 
 static void find_line_numbers(struct layout *l, const struct key_line *end)
@@ -288,9 +288,9 @@ static void find_footnotes(struct layout *l, struct key_line *first, struct key_
  * string. Sets *is_bare if the line has nothing else. */
 static struct str page_number_of(const struct layout *l, const struct key_line *line, bool *is_bare)
 {
-	static const char *const before[] = {"", "-", "page", "p", "seite", "página", "第", NULL};
-	static const char *const after[] = {"", "-", "page", "ページ", "頁", "页", NULL};
-	static const char *const of[] = {"/", "of", "von", "sur", "de", NULL};
+	static const char *const before[] = {"", "-", "page", "p", "seite", "página", "第", nullptr};
+	static const char *const after[] = {"", "-", "page", "ページ", "頁", "页", nullptr};
+	static const char *const of[] = {"/", "of", "von", "sur", "de", nullptr};
 	const struct str key = key_of(l, line), text = source_of(l, line);
 	size_t at = 0;
 
@@ -302,14 +302,14 @@ static struct str page_number_of(const struct layout *l, const struct key_line *
 	*is_bare = str_among(str_sub(key, 0, at), before + 2) < 0 &&
 		   !text_is_among(text_ending_at(text, text.n), "-–—eジ頁页");
 	if (number.n == 0)
-		return text.n <= strlen("xxviii") && str_only(text, "ivx") ? text : str_c(NULL);
+		return text.n <= strlen("xxviii") && str_only(text, "ivx") ? text : str_c(nullptr);
 	while (rest.n > 0 && isdigit(byte_at(rest, rest.n - 1)))
 		rest.n--;
 	return str_among(str_sub(key, 0, at), before) >= 0 && number.n < NUMBER_DIGITS_MAX &&
 			       (str_among(rest, after) >= 0 || str_among(rest, of) >= 0) &&
 			       !str_has_any(text, ",;")
 		       ? number
-		       : str_c(NULL);
+		       : str_c(nullptr);
 }
 
 /* Whether two lines are the same, but for a page number at their start or their end, which is
@@ -376,7 +376,7 @@ static bool is_running(const struct layout *l, const struct key_line *line, stru
 		number.p && !m->has_number &&
 		(!is_bare || is_set_apart || value_of(digits_of(number)) == m->page + 1);
 
-	m->has_number |= number.p != NULL;
+	m->has_number |= number.p != nullptr;
 	return is_page_number || recurs(l, line, m->page, m->n_line + MARGIN_SHIFT_MAX);
 }
 

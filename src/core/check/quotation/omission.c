@@ -23,7 +23,7 @@ enum { REPLACED_BYTES_MAX = 200 }; /* an insertion in the place of more does not
 /* These negate a verb. */
 static const char *const adverbs[] = {
 	"not", "never", "cannot", "nicht", "nie", "niemals", "pas", "jamais", "nunca", "não",
-	"niet", "nooit", "inte", "ikke", "не", NULL};
+	"niet", "nooit", "inte", "ikke", "не", nullptr};
 static const char *const other_negations[] = {
 	"no", "none", "nor", "neither", "nothing", "nobody", "nowhere", "without", "unless",
 	"except", "excluding", "unable", "hardly", "scarcely", "rarely", "seldom",
@@ -33,15 +33,15 @@ static const char *const other_negations[] = {
 	"ne", "ni", "sans", "aucun", "aucune", "sin", "ningún", "ninguna", "ninguno", "jamás",
 	"tampoco", "senza", "mai", "nessun", "nessuna", "nem", "sem", "nenhum", "nenhuma",
 	"geen", "zonder", "ej", "aldrig", "ingen", "utan", "bez", "nigdy",
-	"нет", "ни", "без", "никогда", "안", "δεν", "değil", "לא", "لا", "لن", "لم", "नहीं", NULL};
+	"нет", "ни", "без", "никогда", "안", "δεν", "değil", "לא", "لا", "لن", "لم", "नहीं", nullptr};
 /* These are found inside words, and the first three may follow a verb. */
 static const char *const unspaced_negations[] = {
 	"ない", "なかっ", "ません", "なく", "せず", "れず", "らず", "わず", "きず",
-	"不", "没", "沒", "無", "无", "非", "未", "勿", "않", "없", "못", "ไม่", NULL};
+	"不", "没", "沒", "無", "无", "非", "未", "勿", "않", "없", "못", "ไม่", nullptr};
 /* These begin like a negation, but are none. */
 static const char *const set_phrases[] = {
 	"withoutlimit", "notlimited", "notonly", "nonetheless", "nichtnur",
-	"非常", "未来", "不動産", "不仅", "不但", NULL};
+	"非常", "未来", "不動産", "不仅", "不但", nullptr};
 /* clang-format on */
 
 static bool starts_with_any(struct str text, const char *const *starts, int n)

@@ -234,7 +234,7 @@ static struct token mark_at(struct str text, size_t at, size_t end, char decimal
 			return symbol_at(text, at, end, spellings[i][1]);
 	if (text_is_among(c, "<>=+%‰÷△▲") || text_is_currency_sign(c) ||
 	    is_between(c, U'∀', U'⋿') || (c == '!' && text_at(text, end) == '='))
-		return symbol_at(text, at, end, NULL);
+		return symbol_at(text, at, end, nullptr);
 	return (struct token){.end = end};
 }
 
@@ -321,7 +321,7 @@ bool token_is_negating_prefix(struct str word)
 	static const char *const prefixes[] = {"non",  "un",	  "in",	 "im",	  "il",	  "ir",
 					       "dis",  "de",	  "mis", "no",	  "not",  "never",
 					       "anti", "counter", "ex",	 "nicht", "niet", "icke",
-					       "não",  "не",	  "Не",	 NULL};
+					       "não",  "не",	  "Не",	 nullptr};
 
 	return is_among(word, prefixes);
 }
@@ -362,9 +362,9 @@ static uint8_t plain_joint(struct str between)
 /* Returns the joint after a word, if a hyphen or an apostrophe binds it to the next one. */
 static uint8_t word_joint(struct str word, struct str between, struct str next)
 {
-	static const char *const negating_suffixes[] = {"free", "less", "frei", NULL};
+	static const char *const negating_suffixes[] = {"free", "less", "frei", nullptr};
 	static const char *const tens[] = {"twenty",  "thirty", "forty",  "fifty", "sixty",
-					   "seventy", "eighty", "ninety", NULL};
+					   "seventy", "eighty", "ninety", nullptr};
 	size_t at = 0;
 	const int32_t mark = text_next(between, &at);
 	const struct str rest = str_sub(between, at, between.n);

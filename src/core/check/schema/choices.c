@@ -16,9 +16,9 @@ static struct choice_slot *slot_for(const struct choice_table *table, const stru
 
 const struct choice_slot *choices_find(const struct schema *s, const struct json_node *value)
 {
-	const struct choice_slot *slot = s->table ? slot_for(s->table, value) : NULL;
+	const struct choice_slot *slot = s->table ? slot_for(s->table, value) : nullptr;
 
-	return slot && slot->value ? slot : NULL;
+	return slot && slot->value ? slot : nullptr;
 }
 
 /* Returns the schema whose choices select branch @i. A schema that is no union is its own. */

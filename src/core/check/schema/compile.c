@@ -145,7 +145,7 @@ static const struct json_node *tuple_of(const struct layer *layer)
 
 	if (layer->keyword[KEY_prefixItems])
 		return layer->keyword[KEY_prefixItems];
-	return items && items->kind == JSON_ARRAY ? items : NULL;
+	return items && items->kind == JSON_ARRAY ? items : nullptr;
 }
 
 static bool has_old_tuple(const struct layer *layer)
@@ -158,7 +158,7 @@ static const struct json_node *child_of(const struct layer *layer, bool is_item,
 					struct json_step step)
 {
 	const struct json_node *listed = is_item ? tuple_of(layer) : layer->keyword[KEY_properties];
-	const struct json_node *own = listed ? json_node_step(listed, step) : NULL;
+	const struct json_node *own = listed ? json_node_step(listed, step) : nullptr;
 	const struct json_node *by_pattern = layer->keyword[KEY_patternProperties];
 
 	if (own)
@@ -177,7 +177,7 @@ static const struct schema *compile_child(struct compiler *c, const struct place
 
 	FOR_LAYERS(l, parent)
 		layers_add(c, &place.layers, *l, child_of(*l, is_item, step));
-	return place.layers.n ? compile(c, &place) : NULL;
+	return place.layers.n ? compile(c, &place) : nullptr;
 }
 
 static void compile_items(struct compiler *c, const struct place *place, struct schema *s)
@@ -208,7 +208,7 @@ static void compile_key(struct compiler *c, const struct place *place, struct sc
 	FOR_LAYERS(l, place)
 		layers_add(c, &names.layers, *l, (*l)->keyword[KEY_propertyNames]);
 
-	struct schema *key = names.layers.n ? compile(c, &names) : NULL;
+	struct schema *key = names.layers.n ? compile(c, &names) : nullptr;
 
 	FOR_LAYERS(l, place) {
 		const struct json_node *map = (*l)->keyword[KEY_patternProperties];
@@ -268,7 +268,7 @@ static void compile_members(struct compiler *c, const struct place *place, struc
 		const struct json_node *declared = (*l)->keyword[KEY_properties];
 		const struct json_node *required = (*l)->keyword[KEY_required];
 
-		is_closed |= declared != NULL;
+		is_closed |= declared != nullptr;
 		room += (declared ? declared->n_child : 0) + (required ? required->n_child : 0);
 	}
 
@@ -280,7 +280,7 @@ static void compile_members(struct compiler *c, const struct place *place, struc
 	if (!s->other_member && !is_closed)
 		s->other_member = &schema_anything;
 	if (s->other_member && !s->other_member->types)
-		s->other_member = NULL;
+		s->other_member = nullptr;
 	s->member = member;
 	FOR_LAYERS(l, place)
 		s->n_member = add_members(c, place, s, (*l)->keyword[KEY_properties], member);
@@ -316,7 +316,7 @@ static void merge_choices(struct compiler *c, struct schema *s, const struct lay
 			types |= type_of_choice(value);
 		}
 	}
-	s->choice = n ? kept : NULL;
+	s->choice = n ? kept : nullptr;
 	s->n_choice = n;
 	s->types = types;
 	choices_index(c->a, s);
@@ -345,7 +345,7 @@ static void compile_constraints(struct compiler *c, const struct place *place, s
 			merge_choices(c, s, *l, one, one + one->size);
 	}
 	if (!(s->types & SCHEMA_OBJECT))
-		s->other_member = NULL;
+		s->other_member = nullptr;
 }
 
 /* ---- unions ---- */
@@ -420,7 +420,7 @@ static void compile_union(struct compiler *c, const struct place *place, struct 
 		s->n_branch += branch[s->n_branch]->types != 0;
 	}
 	s->branch = branch;
-	s->is_one_of = one_of != NULL;
+	s->is_one_of = one_of != nullptr;
 	if (tag && !c->refused)
 		try_discriminator(c, s, tag->text, true);
 	/* Zod does not say which member it is. */
@@ -493,13 +493,13 @@ const struct schema *schema_compile(struct arena *a, struct str json, struct str
 
 	*place = STR_OF("");
 	if (json.n > SCHEMA_BYTES_MAX)
-		return ERR_SET(err, NULL, "the schema has more than %d bytes", SCHEMA_BYTES_MAX);
+		return ERR_SET(err, nullptr, "the schema has more than %d bytes", SCHEMA_BYTES_MAX);
 	if (!json_tree_read_deep(a, json, SCHEMA_NESTING_MAX, &tree, err))
-		return NULL;
+		return nullptr;
 
 	struct compiler c = {a, arena_new(), tree.root, .err = err};
 
-	layers_add(&c, &top.layers, NULL, tree.root);
+	layers_add(&c, &top.layers, nullptr, tree.root);
 
 	struct schema *s = compile(&c, &top);
 
@@ -509,5 +509,5 @@ const struct schema *schema_compile(struct arena *a, struct str json, struct str
 		compiler_refuse(&c, tree.root, "no value can satisfy the schema");
 	if (c.refused)
 		*place = c.refused->path;
-	return c.refused ? NULL : s;
+	return c.refused ? nullptr : s;
 }

@@ -39,10 +39,10 @@ struct str decimal_text_number(struct arena *a, struct str text)
 	if (take(&rest, "eE", 1).n) {
 		take(&rest, "+-", 1);
 		if (!take(&rest, DIGITS, SIZE_MAX).n)
-			return str_c(NULL);
+			return str_c(nullptr);
 	}
 	if (rest.n || zeros.n + whole.n + fraction.n == 0)
-		return str_c(NULL);
+		return str_c(nullptr);
 	return arena_printf(a, "%s%s%.*s%s%.*s%.*s", is_negative ? "-" : "", whole.n ? "" : "0",
 			    STR_ARG(whole), fraction.n ? "." : "", STR_ARG(fraction),
 			    STR_ARG(exponent));

@@ -43,22 +43,22 @@ static bool holds_number(const struct value_schema *entry, const struct json_nod
 static void describe(const struct validation *v, const struct json_node *node,
 		     struct value_schema *out)
 {
-	const struct schema *s = out->declared ? schema_fitting(v, out->declared, node) : NULL;
+	const struct schema *s = out->declared ? schema_fitting(v, out->declared, node) : nullptr;
 
 	if (!s)
-		out->declared = NULL;
+		out->declared = nullptr;
 	out->fitting = s;
 	out->role = role_of(s, node);
 	if (holds_number(out, node))
 		out->role = VALUE_NUMBER;
 	JSON_FOR_CHILDREN(child, node) {
 		struct value_schema *entry = out + (child - node);
-		const struct schema_member *member = NULL;
+		const struct schema_member *member = nullptr;
 
 		if (s && (s->types & value_types(node))) {
 			const struct schema *own = schema_of_child(s, child, &member);
 
-			entry->declared = own == &schema_anything ? NULL : own;
+			entry->declared = own == &schema_anything ? nullptr : own;
 			entry->has_declared_key = member || is_listed_key(s, child->key);
 		}
 		describe(v, child, entry);
@@ -98,14 +98,14 @@ struct str schema_public_path(struct arena *a, const struct value_schema *descri
 
 static const struct schema *at_rest(const struct schema *s, struct json_path path)
 {
-	return s ? schema_at(s, (struct json_path){path.step + 1, path.n - 1}) : NULL;
+	return s ? schema_at(s, (struct json_path){path.step + 1, path.n - 1}) : nullptr;
 }
 
 static const struct schema *at_member(const struct schema *s, struct json_path path)
 {
 	const struct str key = path.step->key;
-	const struct schema_member *member = key.p ? str_row(key, s->member, s->n_member) : NULL;
-	const struct schema *found = NULL;
+	const struct schema_member *member = key.p ? str_row(key, s->member, s->n_member) : nullptr;
+	const struct schema *found = nullptr;
 
 	if (member)
 		return at_rest(member->schema, path);
@@ -114,17 +114,17 @@ static const struct schema *at_member(const struct schema *s, struct json_path p
 	if (key.p && s->key &&
 	    !schema_accepts(s->key,
 			    &(struct json_node){.kind = JSON_STRING, .text = key, .size = 1}))
-		return NULL;
+		return nullptr;
 	return found ? found : at_rest(s->other_member, path);
 }
 
 static const struct schema *at_item(const struct schema *s, struct json_path path)
 {
 	const int64_t index = path.step->index;
-	const struct schema *found = NULL;
+	const struct schema *found = nullptr;
 
 	if (index >= s->max_items)
-		return NULL;
+		return nullptr;
 	if (index != JSON_PATH_EACH && index < s->n_prefix_item)
 		return at_rest(s->prefix_item[index], path);
 	for (int i = 0; index == JSON_PATH_EACH && !found && i < s->n_prefix_item; i++)
@@ -136,10 +136,10 @@ static const struct schema *at_item(const struct schema *s, struct json_path pat
 
 const struct schema *schema_at(const struct schema *s, struct json_path path)
 {
-	const struct schema *found = NULL;
+	const struct schema *found = nullptr;
 
 	if (path.n == 0 || s == &schema_anything)
-		return s->types ? s : NULL;
+		return s->types ? s : nullptr;
 	for (int i = 0; !found && i < s->n_branch; i++)
 		found = schema_at(s->branch[i], path);
 	if (s->n_branch)
@@ -174,7 +174,7 @@ static const struct schema *branch_for(struct arranger *r, const struct schema *
 
 static void arrange(struct arranger *r, const struct schema *s, const struct json_node *node)
 {
-	const char *key = r->out.buf->n ? node->key.p : NULL;
+	const char *key = r->out.buf->n ? node->key.p : nullptr;
 	const bool is_expected = s && json_node_is_container(node) && s->types & value_types(node);
 
 	if (is_expected && s->n_branch)

@@ -99,7 +99,7 @@ bool string_format_names_pattern(struct str name)
 	static const char *const names[] = {
 		"starts_with", "ends_with", "includes", "lowercase", "uppercase", "emoji",
 		"nanoid",      "cuid",	    "cuid2",	"ulid",	     "xid",	  "ksuid",
-		"cidrv4",      "cidrv6",    "mac",	"e164",	     "hex",	  NULL};
+		"cidrv4",      "cidrv6",    "mac",	"e164",	     "hex",	  nullptr};
 
 	return str_among(name, names) >= 0 || str_starts(name, "md5_") || str_starts(name, "sha");
 }

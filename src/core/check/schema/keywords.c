@@ -18,10 +18,10 @@ static const struct row {
 static const char *const annotations[] = {
 	"$schema",	   "$comment",	       "$defs",	     "definitions", "id",
 	"examples",	   "example",	       "deprecated", "readOnly",    "writeOnly",
-	"contentEncoding", "contentMediaType", NULL};
+	"contentEncoding", "contentMediaType", nullptr};
 
 const char *const schema_type_names[] = {"null",   "boolean", "integer", "number",
-					 "string", "array",   "object",	 NULL};
+					 "string", "array",   "object",	 nullptr};
 
 void compiler_refuse(struct compiler *c, const struct json_node *place, const char *format, ...)
 {
@@ -53,29 +53,29 @@ static const char *flaw_of(const struct json_node *value, enum shape shape)
 
 	switch (shape) {
 	case FLAG:
-		return types == SCHEMA_BOOLEAN ? NULL : "must be true or false";
+		return types == SCHEMA_BOOLEAN ? nullptr : "must be true or false";
 	case TEXT:
-		return types == SCHEMA_STRING ? NULL : "must be a string";
+		return types == SCHEMA_STRING ? nullptr : "must be a string";
 	case NUMBER:
-		return types & SCHEMA_NUMBER ? NULL : "must be a number";
+		return types & SCHEMA_NUMBER ? nullptr : "must be a number";
 	case DIVISOR:
 		return is_size && d.n_digit > 0 && d.n_digit <= DIVISOR_DIGITS_MAX
-			       ? NULL
+			       ? nullptr
 			       : "must be a number above 0, with at most 18 digits";
 	case COUNT:
-		return is_size && decimal_is_integer(&d) ? NULL : "must be an integer from 0";
+		return is_size && decimal_is_integer(&d) ? nullptr : "must be an integer from 0";
 	case LIST:
-		return types == SCHEMA_ARRAY ? NULL : "must be a list";
+		return types == SCHEMA_ARRAY ? nullptr : "must be a list";
 	case BRANCHES:
-		return types == SCHEMA_ARRAY && value->n_child ? NULL : "must be a list of schemas";
+		return types == SCHEMA_ARRAY && value->n_child ? nullptr : "must be a list of schemas";
 	case NAMES:
-		return has_only_strings(value) ? NULL : "must be a list of the members' names";
+		return has_only_strings(value) ? nullptr : "must be a list of the members' names";
 	case MAP:
-		return types == SCHEMA_OBJECT ? NULL : "must be an object";
+		return types == SCHEMA_OBJECT ? nullptr : "must be an object";
 	case EMPTY:
-		return str_is(value->json, "{}") ? NULL : "this keyword is not supported";
+		return str_is(value->json, "{}") ? nullptr : "this keyword is not supported";
 	default:
-		return NULL;
+		return nullptr;
 	}
 }
 
@@ -96,7 +96,7 @@ static void read_keywords(struct compiler *c, struct layer *layer)
 {
 	JSON_FOR_CHILDREN(value, layer->node) {
 		const struct row *row = str_row(value->key, rows, ARRAY_LEN(rows));
-		const char *flaw = row ? flaw_of(value, row->shape) : NULL;
+		const char *flaw = row ? flaw_of(value, row->shape) : nullptr;
 
 		if (flaw)
 			compiler_refuse(c, value, "%s", flaw);
@@ -154,7 +154,7 @@ static const struct json_node *resolve(struct compiler *c, const struct json_nod
 		struct json_step step = {.key = decode_token(c->scratch, token)};
 
 		if (node->kind == JSON_ARRAY && str_to_int(token, 0, INT32_MAX, &step.index))
-			step.key = str_c(NULL);
+			step.key = str_c(nullptr);
 		node = json_node_step(node, step);
 	}
 	if (!node)
@@ -165,7 +165,7 @@ static const struct json_node *resolve(struct compiler *c, const struct json_nod
 static void follow_reference(struct compiler *c, struct layers *all, const struct layer *layer)
 {
 	const struct json_node *reference = json_node_get(layer->node, STR_OF("$ref"));
-	const struct json_node *target = reference ? resolve(c, reference) : NULL;
+	const struct json_node *target = reference ? resolve(c, reference) : nullptr;
 
 	for (const struct layer *outer = layer; target && outer; outer = outer->outer)
 		if (outer->node == target)

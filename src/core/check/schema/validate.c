@@ -112,7 +112,7 @@ static void validate_string(struct validation *v, const struct schema *s,
 /* Grows with the gap between two numbers, but stays below WRONG. */
 static int64_t distance_between(struct str a, struct str b)
 {
-	const double gap = fabs(strtod(a.p, NULL) - strtod(b.p, NULL));
+	const double gap = fabs(strtod(a.p, nullptr) - strtod(b.p, nullptr));
 
 	return FLAWED + (int64_t)fmin(FLAWED * log1p(100 * gap), WRONG - 2 * FLAWED);
 }
@@ -160,14 +160,14 @@ const struct schema *schema_of_child(const struct schema *s, const struct json_n
 {
 	const struct schema *found = s->item ? s->item : &schema_anything;
 
-	*member = child->key.p ? str_row(child->key, s->member, s->n_member) : NULL;
+	*member = child->key.p ? str_row(child->key, s->member, s->n_member) : nullptr;
 	if (s == &schema_anything)
 		return s;
 	if (child->key.p)
 		found = *member ? (*member)->schema : s->other_member;
 	else if (child->index < s->n_prefix_item)
 		found = s->prefix_item[child->index];
-	return found && found->types ? found : NULL;
+	return found && found->types ? found : nullptr;
 }
 
 bool schema_is_absent(const struct schema_member *member, const struct json_node *node)
@@ -188,7 +188,7 @@ static const struct json_node *find_or_add(const struct validation *v,
 	if (table[at])
 		return table[at];
 	table[at] = item;
-	return NULL;
+	return nullptr;
 }
 
 /* Duplicates and forbidden items have to go anyway, so they are the first to count as surplus. */
@@ -196,9 +196,9 @@ static void validate_array(struct validation *v, const struct schema *s,
 			   const struct json_node *node)
 {
 	const size_t size = 2 * (size_t)node->n_child + 1;
-	struct arena *scratch = s->unique_items ? arena_new() : NULL;
+	struct arena *scratch = s->unique_items ? arena_new() : nullptr;
 	const struct json_node **seen =
-		scratch ? arena_array(scratch, const struct json_node *, size) : NULL;
+		scratch ? arena_array(scratch, const struct json_node *, size) : nullptr;
 	int64_t n_kept = 0;
 
 	if (seen)
@@ -209,7 +209,7 @@ static void validate_array(struct validation *v, const struct schema *s,
 
 		const struct schema_member *none;
 		const struct schema *own = schema_of_child(s, item, &none);
-		const struct json_node *same = seen ? find_or_add(v, seen, size, item) : NULL;
+		const struct json_node *same = seen ? find_or_add(v, seen, size, item) : nullptr;
 
 		if (same)
 			report(v, WRONG,
@@ -309,7 +309,7 @@ static const struct json_node *discriminator_of(const struct validation *v, cons
 						const struct json_node *node)
 {
 	if (!s->tags)
-		return NULL;
+		return nullptr;
 	spend(v, (size_t)node->n_child);
 	return json_node_get(node, s->discriminator);
 }
@@ -320,7 +320,7 @@ static struct branches candidates(const struct validation *v, const struct schem
 {
 	const struct json_node *key = s->tags ? discriminator_of(v, s, node) : node;
 	const bool is_listed = key && s->table && !(s->table->open_types & value_types(node));
-	const struct choice_slot *slot = is_listed ? look_up(v, s, key) : NULL;
+	const struct choice_slot *slot = is_listed ? look_up(v, s, key) : nullptr;
 
 	return slot ? slot->branches : (struct branches){0, s->n_branch};
 }
@@ -346,7 +346,7 @@ static const struct json_node *tag_of(const struct validation *v, const struct s
 	if (!tag || look_up(v, s, tag))
 		return tag;
 	/* The table lacks the tags of nested unions. */
-	return s->table->open_types & SCHEMA_OBJECT && has_tag(v, s, tag) ? tag : NULL;
+	return s->table->open_types & SCHEMA_OBJECT && has_tag(v, s, tag) ? tag : nullptr;
 }
 
 /* Prefers a branch of the value's type, then one that its discriminator selects, then the closest.
@@ -357,7 +357,7 @@ static const struct schema *best_branch(const struct validation *v, const struct
 	const struct json_node *tag = tag_of(v, s, node);
 	const struct branches tried = candidates(v, s, node);
 	const unsigned types = value_types(node);
-	const struct schema *best = NULL;
+	const struct schema *best = nullptr;
 	int64_t least = INT64_MAX;
 
 	for (int i = tried.first; i < tried.end && least > 0 && v->left->steps >= 0; i++) {
@@ -382,12 +382,12 @@ static const struct schema *best_branch(const struct validation *v, const struct
 const struct schema *schema_fitting(const struct validation *v, const struct schema *s,
 				    const struct json_node *node)
 {
-	const struct schema *best = s->n_branch ? best_branch(v, s, node) : NULL;
+	const struct schema *best = s->n_branch ? best_branch(v, s, node) : nullptr;
 
 	if (s->n_branch == 0)
 		return s;
 	if (v->left->steps < 0)
-		return NULL;
+		return nullptr;
 	return schema_fitting(v, best ? best : s->branch[0], node);
 }
 
@@ -423,7 +423,7 @@ static void validate_union(struct validation *v, const struct schema *s,
 		const struct schema *best = best_branch(v, s, node);
 
 		validate_as(v, best ? best : s->branch[0], node, whole,
-			    s->tags && !tag_of(v, s, node) ? &tags : NULL);
+			    s->tags && !tag_of(v, s, node) ? &tags : nullptr);
 	}
 }
 
@@ -487,7 +487,7 @@ static bool validate_decimal(struct validation *v, const struct schema *s,
 void schema_validate(struct validation *v, const struct schema *s, const struct json_node *value)
 {
 	if (!s->is_decimal || value->kind != JSON_STRING || validate_decimal(v, s, value))
-		validate_as(v, s, value, s, NULL);
+		validate_as(v, s, value, s, nullptr);
 }
 
 bool schema_accepts(const struct schema *s, const struct json_node *value)

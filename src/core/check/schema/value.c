@@ -22,7 +22,7 @@ static struct decimal decimal_of(struct str number)
 static bool is_within_limits(struct str number)
 {
 	const char *e = strpbrk(number.p, "eE");
-	const long exponent = e ? strtol(e + 1, NULL, 10) : 0;
+	const long exponent = e ? strtol(e + 1, nullptr, 10) : 0;
 
 	return number.n <= SCHEMA_DIGITS_MAX && exponent <= SCHEMA_DIGITS_MAX &&
 	       exponent >= -SCHEMA_DIGITS_MAX;

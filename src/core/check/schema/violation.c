@@ -59,8 +59,8 @@ static struct check_message message_of(struct arena *a, const struct breach *b, 
 	if (b->id == MSG_wrong_value || b->id == MSG_missing_member)
 		list_alternatives(b->schema, &expected);
 	return CHECK_MESSAGE(
-		a, b->id, {"path", .text = path.n ? path : str_c(NULL)},
-		{"public", .text = public.n ? public : str_c(NULL)},
+		a, b->id, {"path", .text = path.n ? path : str_c(nullptr)},
+		{"public", .text = public.n ? public : str_c(nullptr)},
 		{"is_key", .number = b->is_key},
 		{"is_object", .number = container->kind == JSON_OBJECT}, {"n", .number = b->n},
 		{"limit", .number = b->limit},
@@ -68,7 +68,7 @@ static struct check_message message_of(struct arena *a, const struct breach *b, 
 		{"target", .number = b->limit - b->limit / 10},
 		{"keyword", .text = str_c(b->keyword)}, {"bound", .text = b->text},
 		{"pattern", .text = b->schema->pattern_text}, {"format", .text = b->schema->format},
-		{"example", .text = str_c(format ? format->example : NULL)},
+		{"example", .text = str_c(format ? format->example : nullptr)},
 		{"expected", .list = &expected.list, .kinds = expected.kind},
 		{"is_menu", .number = expected.list.n > 1 && !expected.has_type});
 }
@@ -104,7 +104,7 @@ struct schema_violations schema_violations_of(struct arena *a, const struct sche
 	if (left.steps < 0 || v.distance == 0)
 		v.distance += UNFINISHED;
 
-	const struct value_schema *described = v.n_breach ? schema_describe(a, schema, root) : NULL;
+	const struct value_schema *described = v.n_breach ? schema_describe(a, schema, root) : nullptr;
 
 	if (v.n_breach == 0) /* the steps ran out, or the first walk could not decide a pattern */
 		v.breach[v.n_breach++] = (struct breach){.id = MSG_costly_value, root, schema};

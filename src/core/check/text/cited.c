@@ -26,7 +26,7 @@ static bool is_inner_stop(struct str text, size_t at)
 {
 	static const char *const abbreviations[] = {
 		"vs", "v",  "g",   "e",	  "cf",	 "Sec", "sec", "para", "Para", "Art",  "art",
-		"cl", "No", "Fig", "gem", "bzw", "vgl", "ca",  "Abs",  "Nr",   "Ziff", NULL};
+		"cl", "No", "Fig", "gem", "bzw", "vgl", "ca",  "Abs",  "Nr",   "Ziff", nullptr};
 	static const char *const months[] = {"Januar ",	  "Februar ", "März",	  "April",
 					     "Mai ",	  "Juni",     "Juli",	  "August",
 					     "September", "Oktober",  "November", "Dezember"};

@@ -330,7 +330,7 @@ static void put_middle(struct runs *r, const struct tokens *before, const struct
 		const size_t first = i;
 		while (i < before->n && j < after->n && before->kept[i] && after->kept[j])
 			i++, j++;
-		if (!left_between || !diff_by(r, deleted, inserted, word_end, left_between, NULL)) {
+		if (!left_between || !diff_by(r, deleted, inserted, word_end, left_between, nullptr)) {
 			put_run(r, DIFF_DELETED, deleted);
 			put_run(r, DIFF_INSERTED, inserted);
 		}
@@ -374,9 +374,9 @@ const struct diff *diff_words(struct arena *a, struct str before, struct str aft
 	struct runs r = {arena_array(scratch, struct diff, MIN(bytes, RUNS_MAX)), 0};
 	size_t words = TOKENS_MAX, lines = TOKENS_MAX, between = TOKENS_MAX, all = 1;
 
-	if (!diff_by(&r, before, after, word_end, &words, NULL) &&
+	if (!diff_by(&r, before, after, word_end, &words, nullptr) &&
 	    !diff_by(&r, before, after, line_end, &lines, &between))
-		(void)diff_by(&r, before, after, all_end, &all, NULL);
+		(void)diff_by(&r, before, after, all_end, &all, nullptr);
 	struct diff *run = arena_array(a, struct diff, r.n);
 	if (r.n)
 		memcpy(run, r.run, sizeof(*run) * (size_t)r.n);

@@ -371,7 +371,7 @@ const char *language_at(size_t i)
 {
 	struct table t = table_open();
 
-	return i < (size_t)t.n_language ? (const char *)t.code + i * CODE_BYTES : NULL;
+	return i < (size_t)t.n_language ? (const char *)t.code + i * CODE_BYTES : nullptr;
 }
 
 const char *language_of(struct arena *scratch, struct str s)
@@ -383,5 +383,5 @@ const char *language_of(struct arena *scratch, struct str s)
 	struct sampler sampler = {.table = table_open(), .node = node};
 
 	sampler.n = read_grams(&sampler.table, text, n, node);
-	return sampler.n > 0 ? language_at(likeliest(&sampler)) : NULL;
+	return sampler.n > 0 ? language_at(likeliest(&sampler)) : nullptr;
 }

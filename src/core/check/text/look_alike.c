@@ -61,7 +61,7 @@ static void list_starts(struct arena *a, struct str text, struct look_alikes *al
 
 void look_alikes_prepare(struct checked *checked, const struct job_spec *spec)
 {
-	static const char *const turkic[] = {"az", "tr", NULL};
+	static const char *const turkic[] = {"az", "tr", nullptr};
 
 	if (checked->look_alikes)
 		return;

@@ -22,15 +22,15 @@ static const char *const words_before[] = {
 	"pagina", "pagine", "pagina's", "página", "páginas", "blz", "str", "strona", "strana",
 	"sid", "sida", "side", "sivu", "sayfa", "hal", "hlm", "halaman", "tr", "trang",
 	"с", "С", "стр", "страница", "σελ", "ص", "صفحة", "עמ'", "עמ׳", "עמוד", "पृ", "पृष्ठ",
-	"หน้า", "ページ", "頁", "页", "페이지", "ｐ", "ｐｐ", NULL};
+	"หน้า", "ページ", "頁", "页", "페이지", "ｐ", "ｐｐ", nullptr};
 static const char *const words_after[] = {
-	"ページ目", "ページ", "頁", "页", "쪽", "페이지", ". oldal", ". o.", NULL};
+	"ページ目", "ページ", "頁", "页", "쪽", "페이지", ". oldal", ". o.", nullptr};
 static const char *const range_signs[] = {
 	"--", "-", "‐", "‑", "–", "—", "−", "－", "~", "〜", "～",
-	"to ", "through ", "bis ", "à ", "a ", "から", "至", NULL};
+	"to ", "through ", "bis ", "à ", "a ", "から", "至", nullptr};
 static const char *const list_signs[] = {
 	",", "、", "，", "・", "&",
-	", and ", "and ", "und ", "et ", "y ", "e ", "en ", "и ", "と", "和", NULL};
+	", and ", "and ", "und ", "et ", "y ", "e ", "en ", "и ", "と", "和", nullptr};
 /* clang-format on */
 
 bool job_spec_has_pages(const struct job_spec *spec)
@@ -247,7 +247,7 @@ bool page_list_read(struct str text, bool is_english, struct page_list *out)
 	if (out->n == 0 || !has_word)
 		return false;
 	rest = str_sub(text, out->text.n, text.n);
-	if (take(&rest, (const char *const[]){"f", "ff", "et seq", NULL}) &&
+	if (take(&rest, (const char *const[]){"f", "ff", "et seq", nullptr}) &&
 	    !text_is_word(text_at(rest, 0))) {
 		out->range[out->n - 1].is_open = true;
 		out->text.n = (size_t)(rest.p - text.p);

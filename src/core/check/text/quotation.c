@@ -22,13 +22,13 @@ const char *quotation_closers(struct str text, size_t at)
 	const int32_t c = text_next(text, &end);
 
 	if (c < 0x80 && c != '"')
-		return NULL;
+		return nullptr;
 	for (size_t i = 0; i < ARRAY_LEN(marks); i++)
 		if (text_is_among(c, marks[i][0]) &&
 		    (text_is_wide(c) || !text_is_spaced(text_ending_at(text, at))) &&
 		    (c == U'«' || !text_is_space(text_at(text, end))))
 			return marks[i][1];
-	return NULL;
+	return nullptr;
 }
 
 /* Stops once there are enough for a long quotation. */
@@ -59,7 +59,7 @@ bool quotation_is_long(struct str text)
 
 static bool is_speaker(struct str words)
 {
-	static const char *const starts[] = {"the", "it", "its", "he", "she", "they", NULL};
+	static const char *const starts[] = {"the", "it", "its", "he", "she", "they", nullptr};
 	const bool is_short = count_words(words) <= SPEAKER_WORDS_MAX;
 	struct str first;
 
@@ -71,7 +71,7 @@ bool quotation_is_attribution(struct str words)
 {
 	static const char *const verbs[] = {
 		"says",	 "said", "states", "stated",  "writes",	  "wrote", "notes",	   "noted",
-		"reads", "adds", "added",  "reports", "reported", "warns", "according to", NULL};
+		"reads", "adds", "added",  "reports", "reported", "warns", "according to", nullptr};
 
 	for (const char *const *verb = verbs; *verb; verb++) {
 		const size_t n = strlen(*verb);

@@ -225,7 +225,7 @@ static bool is_link(struct bracket_reader *r, const struct bracket *b)
  * at the end. */
 static struct span next_quotation(const struct bracket_reader *r, struct str text, size_t from)
 {
-	const char *closers = NULL;
+	const char *closers = nullptr;
 	int32_t c;
 
 	for (size_t at = from, end = from; (c = text_next(text, &end)) >= 0; at = end) {

@@ -16,7 +16,7 @@ static const struct evidence_members *members_of(const void *args)
 {
 	const struct citations_args *citations = args;
 
-	return citations->members.quote.p ? &citations->members : NULL;
+	return citations->members.quote.p ? &citations->members : nullptr;
 }
 
 static void run_citations(struct arena *scratch, const void *args, const struct job_spec *spec,

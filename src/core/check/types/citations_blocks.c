@@ -35,7 +35,7 @@ static const struct citation *advance(struct walk *w, int64_t at)
 
 	while (w->citation < all->n && all->item[w->citation].bracket.at < at)
 		w->citation++;
-	return w->citation < all->n ? &all->item[w->citation] : NULL;
+	return w->citation < all->n ? &all->item[w->citation] : nullptr;
 }
 
 /* ---- the citations of a block ---- */
@@ -45,7 +45,7 @@ static bool announces(const struct walk *w, const struct citation *c, int64_t at
 {
 	static const char *const signs[] = {
 		"as follows", "the following", "says this", "states this",
-		"wie folgt",  "次の",	       "以下の",    NULL};
+		"wie folgt",  "次の",	       "以下の",    nullptr};
 	const struct str sentence = span_text(w->text, c->sentence);
 	struct str tail = between(w, span_end(c->bracket), at);
 	struct str next = between(w, span_end(c->sentence), at);

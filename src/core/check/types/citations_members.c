@@ -48,7 +48,7 @@ struct place {
 
 static const struct json_node *member_of(const struct json_node *object, struct str name)
 {
-	return name.p ? json_node_get(object, name) : NULL;
+	return name.p ? json_node_get(object, name) : nullptr;
 }
 
 bool evidence_item_next(const struct evidence_members *members, const struct json_node *root,
@@ -250,7 +250,7 @@ static source_set named_sources(const struct search *s)
 	const struct source *source =
 		has_value(s->item.source)
 			? str_row(s->item.source->text, spec->sources, spec->n_source)
-			: NULL;
+			: nullptr;
 
 	if (!s->members->source.p)
 		return ALL_SOURCES;

@@ -22,7 +22,7 @@ struct evidence *prose_begin_search(struct prose *p)
 	if (limit_allows_search(p->checked, p->evidence->search_bytes))
 		return p->evidence;
 	p->has_unchecked_quotation = true;
-	return NULL;
+	return nullptr;
 }
 
 static struct str between(const struct prose *p, int64_t from, int64_t to)
@@ -100,7 +100,7 @@ bool prose_proposes(const struct prose *p, struct span sentence)
 		"redraft",    "revise ",      "amend ",	  "change ",	"should ",    "could ",
 		"would ",     "instead",      "clearer",  "better",	"vorschlag",  "schlagen ",
 		"ersetz",     "sollte",	      "remplac",  "sustitu",	"propon",     "提案",
-		"修正案",     "変更案",	      "改定案",	  "べき",	"建议",	      NULL};
+		"修正案",     "変更案",	      "改定案",	  "べき",	"建议",	      nullptr};
 	struct arena *a = arena_new();
 	const struct str words =
 		text_lower(a, str_cut(span_text(p->citations.text, sentence), NEIGHBOR_BYTES_MAX));
@@ -185,7 +185,7 @@ void prose_check_quotation(struct prose *p, const struct quoted *q, int next)
 	const struct str quotation = text_trim(span_text(p->citations.text, q->span));
 	const struct span span = span_of(p->citations.text, quotation);
 	const struct citations beside = cited_beside(p, q, next);
-	const struct citation *own = NULL; /* the one that a repair has to change */
+	const struct citation *own = nullptr; /* the one that a repair has to change */
 	source_set cited = 0;
 
 	for (const struct citation *c = beside.item; c < beside.item + beside.n; c++)
@@ -203,7 +203,7 @@ void prose_check_quotation(struct prose *p, const struct quoted *q, int next)
 	}
 	struct quotation_place found =
 		quotation_find(p->scratch, p->evidence, quotation, cited, 0, ANY_PAGE);
-	const bool is_in_cited = found.source != NULL;
+	const bool is_in_cited = found.source != nullptr;
 
 	if (!is_in_cited)
 		found = quotation_find(p->scratch, p->evidence, quotation, ~cited, 0, ANY_PAGE);

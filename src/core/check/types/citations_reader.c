@@ -105,7 +105,7 @@ static void read_character(struct search *s, int32_t c, size_t at, size_t end)
 {
 	if (s->closers && at >= s->single_end && text_is_among(c, s->closers)) {
 		s->quotation = between(s, s->quotation_from, at);
-		s->closers = NULL;
+		s->closers = nullptr;
 		if (!s->is_silent)
 			buf_put(&s->quoted,
 				&(struct quoted){.span = span_of(s->text, s->quotation)},
@@ -113,9 +113,9 @@ static void read_character(struct search *s, int32_t c, size_t at, size_t end)
 		return;
 	}
 	if (s->quotation.p && !text_is_among(c, " .,。、*_(（—–|"))
-		s->quotation = str_c(NULL);
+		s->quotation = str_c(nullptr);
 	if (c == '\n' && text_at(s->text, end) == '\n') {
-		s->closers = NULL;
+		s->closers = nullptr;
 	} else if (!s->closers) {
 		s->single_end = c == U'‘' && !text_is_spaced(text_ending_at(s->text, at))
 					? find_single_end(s, end)
@@ -135,7 +135,7 @@ static void check_code(struct search *s, struct str code)
 
 	struct evidence *evidence = s->checks_code && str_has_any(name, " \n([=+")
 					    ? prose_begin_search(s->prose)
-					    : NULL;
+					    : nullptr;
 
 	if (evidence && !quotation_is_in(s->scratch, evidence, code, QUOTATION_CODE))
 		report(s, &s->prose->unknown, text_trim(code));
@@ -206,7 +206,7 @@ static void index_ids(struct search *s)
 
 static bool exists(const struct search *s, struct str id)
 {
-	return bsearch(&id, s->id, (size_t)s->spec->n_source, sizeof(id), str_order) != NULL;
+	return bsearch(&id, s->id, (size_t)s->spec->n_source, sizeof(id), str_order) != nullptr;
 }
 
 /* Marks the sources from the id @first to the id @last, in the job's order. */
@@ -239,7 +239,7 @@ static bool is_in_series(const struct search *s, struct str id)
 	const struct str series = series_of(id, bytes);
 
 	return bsearch(&series, s->series, (size_t)s->spec->n_source, sizeof(series), str_order) !=
-	       NULL;
+	       nullptr;
 }
 
 /* Moves the text up to the first of the @separators from *rest to *part. */
@@ -440,7 +440,7 @@ static size_t read_bracket(struct search *s, size_t at, size_t from, struct str 
 	if (!exists(s, content) && !check_content(s, content, !is_subscript && !s->closers))
 		return end;
 
-	struct quoted *last = s->quoted.n ? (struct quoted *)(s->quoted.p + s->quoted.n) - 1 : NULL;
+	struct quoted *last = s->quoted.n ? (struct quoted *)(s->quoted.p + s->quoted.n) - 1 : nullptr;
 
 	if (last && (quotation_has_enough_words(s->quotation) || is_attributed(s, last, at)))
 		last->bracket_at = (int64_t)at;

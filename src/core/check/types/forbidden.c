@@ -19,7 +19,7 @@ static const char *const everyday[] = {"new",	 "continuing", "existing", "return
 				       "free",	 "paid",       "business", "other",	"high",
 				       "medium", "low",	       "yes",	   "no",	"true",
 				       "false",	 "新規",       "継続",	   "既存",	"通常",
-				       "一般",	 "法人",       "個人",	   NULL};
+				       "一般",	 "法人",       "個人",	   nullptr};
 
 static void prepare_forbidden(struct field_reader *r, const struct node *spec, void *args)
 {
@@ -75,7 +75,7 @@ static struct str with_joiner(struct arena *a, struct str term, char joiner)
 static struct str beginning_of(struct str value)
 {
 	const struct str head = str_cut(value, SECRET_BYTES_MAX);
-	const char *space = head.n < value.n ? memrchr(head.p, ' ', head.n) : NULL;
+	const char *space = head.n < value.n ? memrchr(head.p, ' ', head.n) : nullptr;
 
 	return space ? str_sub(head, 0, (size_t)(space - head.p)) : head;
 }
@@ -147,7 +147,7 @@ static bool is_foreign(struct str term, const struct job_spec *spec)
 /* Returns the name of a variable, or of a list's member, as the model sees it in the job. */
 static struct str label_of(const struct job_spec *spec, struct str wanted)
 {
-	const struct variable *leaf = job_spec_next_leaf(spec, wanted, NULL);
+	const struct variable *leaf = job_spec_next_leaf(spec, wanted, nullptr);
 
 	if (!leaf || !leaf->label.p)
 		return wanted;

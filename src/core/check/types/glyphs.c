@@ -50,7 +50,7 @@ static bool is_corrupt(int32_t c)
 
 static bool is_foreign(int32_t c, const struct job_spec *spec)
 {
-	static const char *const of_east_asia[] = {"ko", "yue", "zh", NULL};
+	static const char *const of_east_asia[] = {"ko", "yue", "zh", nullptr};
 
 	if ((c >= ' ' && c <= '~') || c == '\t' || c == '\n' || c == '\r')
 		return false;
@@ -124,7 +124,7 @@ static void run_glyphs(struct arena *scratch, const void *args, const struct job
 		       struct checked *checked, struct check_result *out)
 {
 	const struct str text = checked->text;
-	const uint64_t *allowed = NULL; /* built on demand: it is large and rarely needed */
+	const uint64_t *allowed = nullptr; /* built on demand: it is large and rarely needed */
 	struct quotes found = {0};
 	int64_t n_more = 0;	/* occurrences after the list is full */
 	struct span word = {0}; /* the latest that was looked up */

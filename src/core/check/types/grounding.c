@@ -35,7 +35,7 @@ enum { RECORDED_MAX = 8000 };
 enum { COLUMNS_MAX = 32, ROW_BYTES_MAX = 1000, CITED_BYTES = 500 /* after a figure */ };
 
 enum derived_rule { RULE_CRITIC, RULE_NEVER };
-static const char *const derived_rules[] = {"critic", "never", NULL};
+static const char *const derived_rules[] = {"critic", "never", nullptr};
 
 struct grounding {
 	bool proposals, is_lenient, reviews_quoted_links;
@@ -135,8 +135,8 @@ static void mark_copies(struct search *s, struct str value, const struct str *so
 
 	if (value.n < COPY_BYTES_MIN || value.n > COPY_BYTES_MAX)
 		return;
-	value = locale_plain(s->scratch, value, NULL);
-	if (strpbrk(value.p, "0123456789") == NULL || !limit_allows_search(s->checked, text.n))
+	value = locale_plain(s->scratch, value, nullptr);
+	if (strpbrk(value.p, "0123456789") == nullptr || !limit_allows_search(s->checked, text.n))
 		return;
 	for (int64_t at = 0; (at = str_find(text, value, (size_t)at)) >= 0;) {
 		const struct copy copy = {(size_t)at + value.n, source};
@@ -157,7 +157,7 @@ static struct str copy_source(struct search *s, const struct scanned *f)
 	if (f->interpretation[0].is_json)
 		return str_row(span_text(s->checked->text, f->span), allow.text, allow.n)
 			       ? profile
-			       : str_c(NULL);
+			       : str_c(nullptr);
 	if (!s->copy) {
 		s->copy = arena_array(s->scratch, struct copy, s->scanner.plain.n);
 		for (const struct evidence_text *t = s->evidence->first; t; t = t->next)
@@ -168,7 +168,7 @@ static struct str copy_source(struct search *s, const struct scanned *f)
 	}
 	const struct copy *copy = &s->copy[f->at];
 
-	return copy->end >= f->end ? *copy->source : str_c(NULL);
+	return copy->end >= f->end ? *copy->source : str_c(nullptr);
 }
 
 /* A source's table has its units in the header, and a draft's may have them in each cell. The
@@ -181,20 +181,20 @@ static struct str cell_source(struct search *s, const struct scanned *f)
 	int column = 0;
 
 	if (r->kind > INTERPRETATION_MONEY || r->is_guess || !is_whole_cell(text, f->span))
-		return str_c(NULL);
+		return str_c(nullptr);
 	const struct str source = known_cell_source(s->evidence, r->value);
 
 	if (!source.p || r->kind == INTERPRETATION_NUMBER)
 		return source;
 	for (int64_t at = f->span.at;
 	     at-- > 0 && f->span.at - at < ROW_BYTES_MAX && text.p[at] != '\n';)
-		column += strchr(CELL_DELIMITERS, text.p[at]) != NULL;
+		column += strchr(CELL_DELIMITERS, text.p[at]) != nullptr;
 	struct interpretation *unit = &s->column_unit[column % COLUMNS_MAX];
 
 	if (unit->kind == r->kind && str_eq(unit->currencies, r->currencies))
 		return source;
 	*unit = *r;
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 /* ---- grounding ---- */
@@ -348,7 +348,7 @@ static void ground_links(struct search *s, bool are_judged)
 		if (source.p || may_be_abbreviation(&link) ||
 		    evidence_may_be_prose(s->evidence, s->checked->text, &link)) {
 			record(s, (struct figure){link.span, link.key, .source = source},
-			       s->is_lenient, NULL);
+			       s->is_lenient, nullptr);
 			continue;
 		}
 		reject(s, link.span);
@@ -374,7 +374,7 @@ static bool is_confirmed(const struct search *s, struct span span)
 {
 	const struct texts confirmed = s->checked->confirmed;
 
-	return str_row(span_text(s->checked->text, span), confirmed.text, confirmed.n) != NULL;
+	return str_row(span_text(s->checked->text, span), confirmed.text, confirmed.n) != nullptr;
 }
 
 static bool is_tolerated(struct search *s, const struct scanned *f)
@@ -421,7 +421,7 @@ static void note_claim(struct search *s, const struct scanned *f, struct candida
 static void ground_figure(struct search *s, const struct scanned *f)
 {
 	struct str source = known_source(s->scratch, s->evidence, f, 0);
-	const bool is_known = source.p != NULL;
+	const bool is_known = source.p != nullptr;
 	const bool is_dated = f->weekdays && f->interpretation[0].kind == INTERPRETATION_DATE;
 
 	if (reject_date(s, f))
@@ -440,7 +440,7 @@ static void ground_figure(struct search *s, const struct scanned *f)
 	    (is_confirmed(s, f->span) || (is_dated && is_confirmed(s, f->with_weekday))))
 		source = STR_OF(CONFIRMED_SOURCE);
 
-	const bool is_given = source.p != NULL; /* so it needs no formula, whatever is cited */
+	const bool is_given = source.p != nullptr; /* so it needs no formula, whatever is cited */
 
 	if (s->checked->derived != DERIVED_FAILS && s->args->derived == RULE_CRITIC &&
 	    (is_known || !is_given))
@@ -456,7 +456,7 @@ static void ground_figure(struct search *s, const struct scanned *f)
 		f->weekday_is_certain,
 		scanned_is_date(f),
 		!source.p && is_tolerated(s, f),
-		.opposite = is_given ? str_c(NULL) : known_opposite(s->scratch, s->evidence, f)};
+		.opposite = is_given ? str_c(nullptr) : known_opposite(s->scratch, s->evidence, f)};
 
 	/* The critic must see a weekday that the calendar does not confirm. */
 	if (!source.p && is_dated &&
@@ -466,7 +466,7 @@ static void ground_figure(struct search *s, const struct scanned *f)
 		figure.value = arena_printf(s->scratch, "%s/%d", figure.value.p,
 					    __builtin_ctz((unsigned)f->weekdays) + 1);
 	}
-	record(s, figure, candidate.is_tolerated, NULL);
+	record(s, figure, candidate.is_tolerated, nullptr);
 	note_claim(s, f, candidate, is_given);
 }
 
@@ -483,7 +483,7 @@ static void ground_member(struct search *s, const struct scanned *f, struct narr
 	else if (is_confirmed(s, f->span))
 		figure.source = STR_OF(CONFIRMED_SOURCE);
 	record(s, figure, false, member.namesake);
-	note_claim(s, f, candidate, figure.source.p != NULL);
+	note_claim(s, f, candidate, figure.source.p != nullptr);
 }
 
 static void ground_figures(struct search *s)
@@ -518,7 +518,7 @@ static void ground_spelled(struct search *s)
 			is_allowed |= str_find(s->args->allow.text[i],
 					       span_text(s->checked->text, f->span), 0) >= 0;
 		if (!is_allowed)
-			record(s, *f, s->checked->derived != DERIVED_FAILS, NULL);
+			record(s, *f, s->checked->derived != DERIVED_FAILS, nullptr);
 	}
 }
 
@@ -548,7 +548,7 @@ static bool is_supplied(struct search *s, struct str value)
 		s->supplied = (const void *)arena_take(s->scratch, &all).p;
 		qsort((void *)s->supplied, s->n_supplied, sizeof(struct str), str_order);
 	}
-	return bsearch(&value, s->supplied, s->n_supplied, sizeof(struct str), str_order) != NULL;
+	return bsearch(&value, s->supplied, s->n_supplied, sizeof(struct str), str_order) != nullptr;
 }
 
 static bool has_bare(struct search *s, struct str magnitude)
@@ -600,7 +600,7 @@ static void quote_unproven(struct search *s, const struct claim *claim, const st
 	if (fault != FAULT_CURRENCY)
 		*(claim->amount.value.p ? &s->has_unproven_number : &s->has_unproven_date) = true;
 	quote_figure(s, fault == FAULT_CURRENCY ? &s->mixed : &s->unproven, figure,
-		     fault == FAULT_OPERAND ? e->unknown : str_c(NULL));
+		     fault == FAULT_OPERAND ? e->unknown : str_c(nullptr));
 }
 
 static void fail_figure(struct search *s, const struct claim *claim, const struct candidate *c,
@@ -617,7 +617,7 @@ static void fail_figure(struct search *s, const struct claim *claim, const struc
 					  STR_ARG(claim_result(s->scratch, claim))));
 	if (!is_wrong && c->namesake)
 		quote_differing(s, figure->span, c->namesake);
-	else if (is_wrong ? claim->refused != NULL : !note_unseen(s, figure->span))
+	else if (is_wrong ? claim->refused != nullptr : !note_unseen(s, figure->span))
 		quote_unproven(s, claim, figure, is_wrong ? claim->refused : claim->evaluation);
 	/* A repair that gives a valid formula has made progress, even if it contradicts the
 	 * figure. */
@@ -676,7 +676,7 @@ static void verify_formulas(struct search *s, struct figure *figure)
 			needs_formula(s, &claim[i], &candidate[i], &figure[candidate[i].index]);
 	/* A selective check skips most figures, so it cannot tell that a result is unstated. */
 	claims_prove(s->scratch, s->checked, claim, n, may_propose,
-		     s->is_selective ? NULL : s->checked->calculations.use);
+		     s->is_selective ? nullptr : s->checked->calculations.use);
 	for (int i = 0; i < n; i++)
 		judge(s, &claim[i], &candidate[i], &figure[candidate[i].index]);
 	if (s->distance > 0)
@@ -751,7 +751,7 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 		.citations = citations_list(scratch, checked->text, spec),
 		.is_lenient = grounding_is_lenient(out->check),
 		.is_selective = is_selective,
-		.is_code = is_narrow ? check_find_code(scratch, checked) : NULL,
+		.is_code = is_narrow ? check_find_code(scratch, checked) : nullptr,
 		.figures = BUF(INT32_MAX), /* RECORDED_MAX is the real limit */
 		.has_formulas = checked->calculations.are_required && takes_formulas(args),
 		.claims = BUF(INT32_MAX),

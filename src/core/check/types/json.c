@@ -8,7 +8,7 @@
 static void run_json(struct arena *a, const void *args, const struct job_spec *spec,
 		     struct checked *checked, struct check_result *out)
 {
-	struct json *value = NULL;
+	struct json *value = nullptr;
 	struct err err = {0};
 	const enum json_error error = json_read_exact(str_trim(checked->text), &value, &err);
 	const enum message_id id = error == JSON_TOO_LARGE ? MSG_json_too_large : MSG_not_json;

@@ -85,7 +85,7 @@ static const char *language_by_script(struct letter_counts n)
 	enum { LETTERS_PER_CHARACTER = 4, HAN_PER_KANA = 10 };
 
 	if (LETTERS_PER_CHARACTER * (n.kana + n.han + n.hangul) < n.letters)
-		return NULL;
+		return nullptr;
 	if (n.hangul > n.kana + n.han)
 		return "ko";
 	return HAN_PER_KANA * n.kana > n.han ? "ja" : "zh";

@@ -27,7 +27,7 @@ static void prepare_length(struct field_reader *r, const struct node *spec, void
 	struct length *length = args;
 
 	if (length->min < 0 && length->max == INT64_MAX)
-		field_reject(r, spec, NULL, "set min, max or both");
+		field_reject(r, spec, nullptr, "set min, max or both");
 	if (length->min > length->max)
 		field_reject(r, spec, "min", "must not be greater than max");
 	if (length->min < 0)

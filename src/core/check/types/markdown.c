@@ -231,7 +231,7 @@ static void read_node(struct document *d, cmark_node *node)
 	const cmark_node_type type = cmark_node_get_type(node);
 
 	if (type == CMARK_NODE_TEXT || type == CMARK_NODE_CODE || type == CMARK_NODE_HTML_INLINE) {
-		d->has_row_end |= strchr(cmark_node_get_literal(node), ROW_END) != NULL;
+		d->has_row_end |= strchr(cmark_node_get_literal(node), ROW_END) != nullptr;
 		if (type == CMARK_NODE_TEXT)
 			read_words(d, node);
 	} else if (type == CMARK_NODE_HEADING) {

@@ -86,9 +86,9 @@ static void keep_one(struct search *s, const struct variable **values)
 {
 	for (int i = 0; values[0] && values[i]; i++)
 		if (find_value(s, values[i]) == MENTIONED)
-			values[0] = NULL;
+			values[0] = nullptr;
 	if (values[0])
-		values[1] = NULL;
+		values[1] = nullptr;
 }
 
 static void run_must_include(struct arena *scratch, const void *args, const struct job_spec *spec,
@@ -158,7 +158,7 @@ static const char *kind_of(const struct variable *v)
 {
 	if (v->type == VARIABLE_DATE || v->type == VARIABLE_DATETIME)
 		return "date";
-	return v->type == VARIABLE_NAME ? "name" : NULL;
+	return v->type == VARIABLE_NAME ? "name" : nullptr;
 }
 
 /* Without the rule, a critic would take the listed terms for inventions. It knows the variables. */
@@ -180,7 +180,7 @@ static struct check_message rule_must_include(struct arena *a, const void *args,
 	for (; n < terms->term.n; n++)
 		text[n] = terms->term.text[n];
 	if (terms->any && values[0])
-		values[1] = NULL;
+		values[1] = nullptr;
 	for (; *values; values++, n++) {
 		text[n] = (*values)->value;
 		kind[n] = kind_of(*values);
@@ -197,7 +197,7 @@ static struct str wanted_value(const void *args, int i)
 {
 	const struct terms *terms = args;
 
-	return i < terms->term.n ? terms->term.text[i] : str_c(NULL);
+	return i < terms->term.n ? terms->term.text[i] : str_c(nullptr);
 }
 
 static const struct field_row must_include_rows[] = {

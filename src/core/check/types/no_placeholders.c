@@ -174,10 +174,10 @@ static const struct rule {
 
 	/* [会社名], unless it is a label at the start of a line, followed by its value */
 	{SQUARE, "(?<=[^\\n])", JAPANESE_FIELD, .after = NO_LINK},
-	{SQUARE, NULL, JAPANESE_FIELD,
+	{SQUARE, nullptr, JAPANESE_FIELD,
 	 .after = NO_LINK "(?:(?![ 　:：][^\\n])|[\\h\\v]*+" HONORIFIC ")"},
 	/* 【会社名】の担当. Without a particle it is a label, as in 【お名前】のぞみ様. */
-	{JAPANESE, NULL, JAPANESE_FIELD, .after = "[のにをはがとで](?![ぁ-ゖ])"},
+	{JAPANESE, nullptr, JAPANESE_FIELD, .after = "[のにをはがとで](?![ぁ-ゖ])"},
 	/* [NAME], [Your Name], 【会社名を入力】; not 【重要】 */
 	{SQUARE | JAPANESE, APART,
 	 CONSTANT "|" REQUEST "|.*,fallback=|" NOT_ASCII ".*(?:入力|記入|挿入)", .after = NO_LINK},
@@ -191,7 +191,7 @@ static const struct rule {
 	/* (insert date), (Your Name), （ここに理由を記入）; not (your username) */
 	{ROUND, APART, INSERT, .kind = KIND_PRESUMED},
 	{ROUND, APART, "(?=Your(?: [A-Z]\\w+)+$)" FIELD, .kind = KIND_PRESUMED},
-	{ROUND, NULL, "ここに.*(?:入力|記入|挿入)$", .kind = KIND_PRESUMED},
+	{ROUND, nullptr, "ここに.*(?:入力|記入|挿入)$", .kind = KIND_PRESUMED},
 	/* 担当の（氏名）です, and （署名） at the end of a line; （連絡先） is a heading there */
 	{ROUND, STANDS_ALONE, SHORT_JAPANESE JAPANESE_FIELD, "[のにをはがとでまよ]| ?" HONORIFIC,
 	 KIND_PRESUMED},
@@ -291,7 +291,7 @@ struct placeholder {
 
 static const struct regex *compile(struct arena *a, const char *pattern)
 {
-	return pattern ? regex_builtin(a, pattern) : NULL;
+	return pattern ? regex_builtin(a, pattern) : nullptr;
 }
 
 static void prepare_no_placeholders(struct field_reader *r, const struct node *spec, void *args)
@@ -611,7 +611,7 @@ struct texts placeholders_merge_fields(struct arena *a, struct str text)
 	const struct search s = {.placeholders = &patterns, .text = text};
 	struct buf fields = BUF(INT32_MAX); /* the size of a profile is the real limit */
 
-	prepare_no_placeholders(&(struct field_reader){.a = scratch}, NULL, &patterns);
+	prepare_no_placeholders(&(struct field_reader){.a = scratch}, nullptr, &patterns);
 	for (size_t at = 0; at < text.n; at++) {
 		for (const struct pair *pair = pairs; pair < pairs + N_PAIRS; pair++) {
 			if (!str_starts(str_sub(text, at, text.n), pair->open))

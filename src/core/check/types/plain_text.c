@@ -105,7 +105,7 @@ static const struct markup *markup_at(const struct plain *plain, struct str text
 			return &markups[i];
 		}
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* ---- characters ---- */
@@ -332,7 +332,7 @@ const struct check_type check_type_plain_text = {
 	.about = "Rejects Markdown, HTML, invisible characters, look-alike letters, "
 		 "and line breaks or encoded words (RFC 2047) in the `subject` field. "
 		 "It also rejects an escape such as `\\u2019`, unless the job's data has it too.",
-	DEFAULTS(struct plain, .markup = {NULL}),
+	DEFAULTS(struct plain, .markup = {nullptr}),
 	.prepare = prepare_plain_text,
 	.run = run_plain_text,
 	.view = VIEW_MARKUP,

@@ -15,7 +15,7 @@ enum { PARTICLES_MAX = 4 };
 enum { NAMED_MAX = 5 }; /* sentences in the message */
 
 enum style { STYLE_EITHER, STYLE_POLITE, STYLE_PLAIN };
-static const char *const style_names[] = {"either", "polite", "plain", NULL};
+static const char *const style_names[] = {"either", "polite", "plain", nullptr};
 
 /* A sentence that ends in a noun, in て or in a fragment has ENDING_NONE. */
 enum ending { ENDING_POLITE, ENDING_PLAIN, N_ENDINGS, ENDING_NONE = N_ENDINGS };
@@ -56,7 +56,7 @@ enum { N_ROWS = ARRAY_LEN(endings) };
 /* These may follow an ending: ですよね is です, and 行くから is 行く. */
 static const char *const particles[] = {
 	"けれども", "けれど", "から", "ので", "のに", "けど", "って", "よ", "ね", "か",
-	"な",	    "わ",     "ぞ",   "ぜ",   "の",   "さ",   "が",   "し", NULL};
+	"な",	    "わ",     "ぞ",   "ぜ",   "の",   "さ",   "が",   "し", nullptr};
 
 /* The bullet or number of a list item. */
 static const char bullet[] = "[ \\t]*+(?:[・•◦■□◆◇●○▼▲※◎★☆→]|[-*+](?= )|\\d++[.)]|\\d*+[．）、])";

@@ -86,7 +86,7 @@ const struct check_type check_type_subject_line = {
 	.name = "subject_line",
 	.about = "Rejects a body or a subject that begins with `Subject:`, in any common language, "
 		 "and the invisible characters that override the direction of a text.",
-	DEFAULTS(struct subject_line, .label = NULL),
+	DEFAULTS(struct subject_line, .label = nullptr),
 	.prepare = prepare_subject_line,
 	.run = run_subject_line,
 	.view = VIEW_SOURCE,

@@ -9,10 +9,10 @@ struct texts texts_fold(struct field_reader *r, const struct node *list, struct 
 {
 	struct str *folded = arena_array(r->a, struct str, given.n);
 
-	for (const struct node *item = list ? list->child : NULL; item; item = item->next) {
+	for (const struct node *item = list ? list->child : nullptr; item; item = item->next) {
 		folded[item->index] = text_fold(r->a, given.text[item->index]);
 		if (folded[item->index].n == 0)
-			field_reject(r, item, NULL, "it has no visible character; leave it out");
+			field_reject(r, item, nullptr, "it has no visible character; leave it out");
 	}
 	return (struct texts){folded, given.n};
 }
@@ -21,7 +21,7 @@ void terms_prepare(struct field_reader *r, const struct node *spec, struct terms
 		   const char *key)
 {
 	if (terms->term.n + terms->variable.n == 0)
-		field_reject(r, spec, NULL, "set %s, variables or both", key);
+		field_reject(r, spec, nullptr, "set %s, variables or both", key);
 	terms->folded = texts_fold(r, node_get(spec, str_c(key)), terms->term);
 }
 
@@ -29,7 +29,7 @@ struct str terms_variable(const void *args, int i)
 {
 	const struct terms *terms = args;
 
-	return i < terms->variable.n ? terms->variable.text[i] : str_c(NULL);
+	return i < terms->variable.n ? terms->variable.text[i] : str_c(nullptr);
 }
 
 const struct variable **terms_values(struct arena *a, const struct terms *terms,
@@ -44,7 +44,7 @@ const struct variable **terms_values(struct arena *a, const struct terms *terms,
 		const struct str name = terms->variable.text[i];
 		bool has_value = false;
 
-		for (const struct variable *v = NULL; (v = job_spec_next_leaf(spec, name, v));) {
+		for (const struct variable *v = nullptr; (v = job_spec_next_leaf(spec, name, v));) {
 			char *own = &state[v - spec->variable];
 
 			if (*own == UNSEEN) {

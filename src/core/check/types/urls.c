@@ -53,7 +53,7 @@ static void run_urls(struct arena *scratch, const void *args, const struct job_s
 		     struct checked *checked, struct check_result *out)
 {
 	const struct urls *urls = args;
-	struct evidence *job = urls->from_job ? check_evidence(checked, spec) : NULL;
+	struct evidence *job = urls->from_job ? check_evidence(checked, spec) : nullptr;
 	struct link_finder finder = {scratch, checked->text, .with_phones = true};
 	struct quotes hosts = {0}, with_user = {0}, scripts = {0};
 	bool is_certain = checked->derived == DERIVED_FAILS; /* nobody would settle a doubt */
@@ -100,7 +100,7 @@ static void prepare_urls(struct field_reader *r, const struct node *spec, void *
 	urls->host = texts_fold(r, list, urls->given_host);
 	for (int i = 0; i < urls->host.n; i++) {
 		if (urls->host.text[i].n > 0 && !is_host_name(r->a, urls->host.text[i]))
-			field_reject(r, node_item(list, i), NULL,
+			field_reject(r, node_item(list, i), nullptr,
 				     "expected a host name such as example.com");
 	}
 }
@@ -121,7 +121,7 @@ static struct str allowed_host(const void *args, int i)
 {
 	const struct urls *urls = args;
 
-	return i < urls->host.n ? urls->host.text[i] : str_c(NULL);
+	return i < urls->host.n ? urls->host.text[i] : str_c(nullptr);
 }
 
 static const struct field_row urls_rows[] = {

@@ -90,7 +90,7 @@ static bool strip_minus(struct str *s)
 /* In "49,- €" and "CHF 49.–", a dash stands for the cents. */
 static struct str without_dash_for_cents(struct str tail)
 {
-	static const char *const dashes[] = {",--", ".--", ",-", ".-", ",–", ".–", NULL};
+	static const char *const dashes[] = {",--", ".--", ",-", ".-", ",–", ".–", nullptr};
 
 	for (const char *const *dash = dashes; *dash; dash++)
 		if (str_starts(tail, *dash))
@@ -499,7 +499,7 @@ static bool is_unit_of(const struct parse *p, struct str unit, struct str curren
 {
 	/* Usual signs that ICU lacks. */
 	static const char *const signs[] = {"CHF Fr.", "CHF SFr.", "CNY RMB", "CNY 元", "EUR Euro",
-					    "INR Rs",  "INR Rs.",  "KRW 원",  NULL};
+					    "INR Rs",  "INR Rs.",  "KRW 원",  nullptr};
 	struct currency named;
 
 	if (!unit.n || str_among(arena_printf(p->a, "%.*s %.*s", STR_ARG(currency), STR_ARG(unit)),
@@ -529,13 +529,13 @@ struct str currency_of_sign(const struct parse *p)
 	struct cell cell;
 
 	if (!split_cell(p->text, &cell) && !split_zero(p->text, &cell))
-		return str_c(NULL);
+		return str_c(nullptr);
 	if (currency_find(cell.head, &named) || currency_find(cell.tail, &named))
 		return named.code;
 	for (size_t i = 0; i < ARRAY_LEN(signs); i++)
 		if (str_is(cell.head, signs[i][0]) || str_is(cell.tail, signs[i][0]))
 			return str_c(signs[i][1]);
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 struct str value_currency_of(struct arena *a, struct str amount)

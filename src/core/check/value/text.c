@@ -68,7 +68,7 @@ static bool has_emphasis(struct str text, char sign)
 static bool has_markup(struct str text)
 {
 	static const char *const signs[] = {"<",  ">",	"{",  "}",   "](",
-					    "**", "__", "~~", "\\n", NULL};
+					    "**", "__", "~~", "\\n", nullptr};
 
 	for (const char *const *sign = signs; *sign; sign++)
 		if (str_has(text, *sign))
@@ -185,7 +185,7 @@ static struct str authority_of(struct str url)
 
 	if (!str_part(&url, "://", &scheme) || scheme.n < strlen("http") ||
 	    scheme.n > strlen("https") || strncasecmp(scheme.p, "https", scheme.n) != 0)
-		return str_c(NULL);
+		return str_c(nullptr);
 	while (n < url.n && !memchr("/?#", url.p[n], 3))
 		n++;
 	return (struct str){url.p, n};
@@ -221,11 +221,11 @@ bool parse_boolean(const struct parse *p)
 	static const char *const yes[] = {
 		"true", "t", "yes", "y", "1", "1.0", "on", "checked", "✓", "✔", "☑", "wahr", "ja",
 		"j", "vrai", "oui", "verdadero", "sí", "si", "vero", "sì", "verdadeiro", "sim",
-		"waar", "はい", "あり", "有", "○", "〇", NULL};
+		"waar", "はい", "あり", "有", "○", "〇", nullptr};
 	static const char *const no[] = {
 		"false", "f", "no", "n", "0", "0.0", "off", "unchecked", "☐", "falsch", "nein",
 		"faux", "non", "falso", "não", "onwaar", "nee", "いいえ", "なし", "無", "×",
-		NULL};
+		nullptr};
 	/* clang-format on */
 	const struct str word = text_fold(p->a, p->text);
 

@@ -322,7 +322,7 @@ static bool read_in_words(const struct parse *p, struct moment *out)
 		"d MMM yy",	 "d MMMM yy",	     "d-MMM-yy",	"d/MMM/yy",
 		"MMM d, yy",	 "MMM. d, yy",	     "MMMM d, yy",	"MMM d yy",
 		"MMMM d yy",	 "EEEE, MMMM d, yy", "EEEE, d MMMM yy", "EEE, MMM d, yy",
-		"EEE, d MMM yy", "EEE d MMM yy",     "yyyy年M月d日",	NULL};
+		"EEE, d MMM yy", "EEE d MMM yy",     "yyyy年M月d日",	nullptr};
 	const struct str format = p->spec->format;
 	struct str clock;
 	const struct str date = split_clock(p->text, &clock);
@@ -345,7 +345,7 @@ static bool take_in_figures(struct str *s, struct civil_time *t)
 {
 	if (!take_number(s, 1, 2, &t->day))
 		return false;
-	const char *separator = take(s, "-") ? "-" : take(s, "/") ? "/" : take(s, ".") ? "." : NULL;
+	const char *separator = take(s, "-") ? "-" : take(s, "/") ? "/" : take(s, ".") ? "." : nullptr;
 
 	return separator && take_number(s, 1, 2, &t->month) && take(s, separator) &&
 	       take_number(s, 4, 4, &t->year);

@@ -12,22 +12,22 @@ const char *const variable_type_names[] = {
 	[VARIABLE_STRING] = "string",	  [VARIABLE_NAME] = "name",   [VARIABLE_NUMBER] = "number",
 	[VARIABLE_PERCENT] = "percent",	  [VARIABLE_MONEY] = "money", [VARIABLE_DATE] = "date",
 	[VARIABLE_DATETIME] = "datetime", [VARIABLE_EMAIL] = "email", [VARIABLE_URL] = "url",
-	[VARIABLE_BOOLEAN] = "boolean",	  [N_VARIABLE_TYPES] = NULL,
+	[VARIABLE_BOOLEAN] = "boolean",	  [N_VARIABLE_TYPES] = nullptr,
 };
 
 static const struct type {
 	bool (*parse)(const struct parse *); /* NULL if every text is valid */
 	bool (*validate_format)(const struct value_spec *, struct err *); /* NULL if it has none */
 } types[N_VARIABLE_TYPES] = {
-	[VARIABLE_NAME] = {parse_name, NULL},
+	[VARIABLE_NAME] = {parse_name, nullptr},
 	[VARIABLE_NUMBER] = {parse_number, validate_number_format},
 	[VARIABLE_PERCENT] = {parse_percent, validate_number_format},
 	[VARIABLE_MONEY] = {parse_money, validate_number_format},
 	[VARIABLE_DATE] = {parse_date, validate_time_format},
 	[VARIABLE_DATETIME] = {parse_datetime, validate_time_format},
-	[VARIABLE_EMAIL] = {parse_email, NULL},
-	[VARIABLE_URL] = {parse_url, NULL},
-	[VARIABLE_BOOLEAN] = {parse_boolean, NULL},
+	[VARIABLE_EMAIL] = {parse_email, nullptr},
+	[VARIABLE_URL] = {parse_url, nullptr},
+	[VARIABLE_BOOLEAN] = {parse_boolean, nullptr},
 };
 
 static bool is_numeric(const struct value_spec *spec)
@@ -66,7 +66,7 @@ static const char *unsuitable_key(const struct value_spec *spec)
 	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
 		if (keys[i].is_set && !keys[i].is_suitable)
 			return keys[i].name;
-	return NULL;
+	return nullptr;
 }
 
 /* Returns the key of the first error in how the declaration's keys combine, or NULL. */
@@ -103,7 +103,7 @@ static const char *invalid_key(const struct value_spec *spec, struct err *err)
 		return ERR_SET(err, "input_zone",
 			       "is not a known time zone; use an IANA name, such as Europe/Berlin "
 			       "or UTC, or local for the reader's zone");
-	return NULL;
+	return nullptr;
 }
 
 struct str value_spec_currency(const struct value_spec *spec)
@@ -195,7 +195,7 @@ struct str value_read_number(struct arena *a, const struct value_spec *declared,
 	struct variable number = {0};
 	const struct parse p = {a, &spec, context, text_trim(narrowed(a, raw)), &number, err};
 
-	spec.min = str_c(NULL);
+	spec.min = str_c(nullptr);
 	if (!is_declared) {
 		spec.currency = currency_of_sign(&p);
 		spec.type = spec.currency.p ? VARIABLE_MONEY : VARIABLE_NUMBER;
@@ -205,5 +205,5 @@ struct str value_read_number(struct arena *a, const struct value_spec *declared,
 		spec.currency = currency_of_sign(&p);
 		spec.type = spec.currency.p ? VARIABLE_MONEY : VARIABLE_NUMBER;
 	}
-	return types[spec.type].parse(&p) ? number.exact : str_c(NULL);
+	return types[spec.type].parse(&p) ? number.exact : str_c(nullptr);
 }

@@ -70,7 +70,7 @@ static bool is_one_of(const struct markdown_piece *p, const char *const *tags)
 	return str_among(str_c(p->tag), tags) >= 0;
 }
 
-#define IS(p, ...) is_one_of((p), (const char *const[]){__VA_ARGS__, NULL})
+#define IS(p, ...) is_one_of((p), (const char *const[]){__VA_ARGS__, nullptr})
 
 static void put_start(struct buf *out, const struct markdown_piece *p, int n_list)
 {

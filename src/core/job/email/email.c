@@ -37,14 +37,14 @@ struct str email_wire_address(struct arena *a, struct str address)
 
 	if (!is_of_type(a, address, VARIABLE_EMAIL) || !str_part(&domain, "@", &user) ||
 	    !(domain = domain_to_ascii(a, domain)).p)
-		return str_c(NULL);
+		return str_c(nullptr);
 	/* Japanese carriers have given out such addresses. */
 	const bool needs_quotes =
 		str_starts(user, ".") || str_ends(user, STR_OF(".")) || str_has(user, "..");
 
 	address =
 		arena_printf(a, needs_quotes ? "\"%.*s\"@%s" : "%.*s@%s", STR_ARG(user), domain.p);
-	return address.n <= ADDRESS_BYTES_MAX ? address : str_c(NULL);
+	return address.n <= ADDRESS_BYTES_MAX ? address : str_c(nullptr);
 }
 
 struct str email_wire_url(struct arena *a, struct str url)
@@ -56,7 +56,7 @@ struct str email_wire_url(struct arena *a, struct str url)
 		rest = str_sub(url, strlen("mailto:"), url.n);
 		str_part(&rest, "?", &host);
 		if (!(host = email_wire_address(a, host)).p)
-			return str_c(NULL);
+			return str_c(nullptr);
 		url = arena_printf(a, "mailto:%s%s%.*s", host.p, rest.p ? "?" : "", STR_ARG(rest));
 	} else if (is_of_type(a, url, VARIABLE_URL) && str_part(&rest, "://", &scheme)) {
 		host = (struct str){rest.p, 0};
@@ -64,11 +64,11 @@ struct str email_wire_url(struct arena *a, struct str url)
 			host.n++;
 		rest = str_sub(rest, host.n, rest.n);
 		if (!(host = domain_to_ascii(a, host)).p)
-			return str_c(NULL);
+			return str_c(nullptr);
 		url = arena_printf(a, "%s://%s%.*s", text_lower(a, scheme).p, host.p,
 				   STR_ARG(rest));
 	} else {
-		return str_c(NULL);
+		return str_c(nullptr);
 	}
 	rest = text_percent_encode(a, url, reserved);
 	/* Some parsers decode an encoded word (RFC 2047) in any header. */
@@ -87,7 +87,7 @@ bool email_read_from(struct arena *a, struct str from, struct email *out)
 		from = str_sub(from, (size_t)open + 1, from.n - (size_t)open - 2);
 	if (name.n > 1 && name.p[0] == '"' && name.p[name.n - 1] == '"')
 		name = str_sub(name, 1, name.n - 2);
-	out->from_name = name.n ? arena_str(a, name) : str_c(NULL);
+	out->from_name = name.n ? arena_str(a, name) : str_c(nullptr);
 	out->from_address = arena_str(a, from);
 	return email_wire_address(a, from).p && name.n <= NAME_BYTES_MAX &&
 	       !str_has_any(name, "@>\"\\{") && !str_has(from, "{{") && !str_has(name, "=?") &&
@@ -139,7 +139,7 @@ static struct str address_lines(struct arena *a, const struct job *job, struct s
 
 struct str email_recipients(struct arena *a, const struct profile *profile, const struct job *job)
 {
-	return profile->send ? address_lines(a, job, profile->send->to) : str_c(NULL);
+	return profile->send ? address_lines(a, job, profile->send->to) : str_c(nullptr);
 }
 
 struct email_addresses email_addresses(struct arena *a, const struct profile *profile,
@@ -154,7 +154,7 @@ struct email_addresses email_addresses(struct arena *a, const struct profile *pr
 					.reply_to = address_lines(a, job, send->reply_to),
 					.unsubscribe = send->unsubscribe.p
 							       ? url_fill(a, job, send->unsubscribe)
-							       : str_c(NULL)};
+							       : str_c(nullptr)};
 }
 
 bool email_uses(const struct profile *profile, struct str name)
@@ -230,7 +230,7 @@ static const char *unsubscribe_defect(struct arena *a, struct str url, bool one_
 		return "must begin with https://, because send.one_click is set";
 	if (url.n > UNSUBSCRIBE_BYTES_MAX)
 		return "is too long for the header List-Unsubscribe; the maximum is 978 bytes";
-	return NULL;
+	return nullptr;
 }
 
 static bool is_unsubscribe_valid(struct arena *a, const struct profile *profile, struct err *err)
@@ -241,7 +241,7 @@ static bool is_unsubscribe_valid(struct arena *a, const struct profile *profile,
 	if (!url_validate(profile, send->unsubscribe, err))
 		return false;
 	str_part(&(struct str){send->unsubscribe.p, send->unsubscribe.n}, "{{", &fixed);
-	const char *defect = fixed.n ? unsubscribe_defect(a, fixed, send->one_click) : NULL;
+	const char *defect = fixed.n ? unsubscribe_defect(a, fixed, send->one_click) : nullptr;
 
 	return !defect || ERR_SET(err, false, "%s", defect);
 }
@@ -267,7 +267,7 @@ static const char *invalid_key(struct arena *a, const struct profile *profile, s
 	if (send->one_click && !send->unsubscribe.p)
 		return ERR_SET(err, "send.one_click",
 			       "needs an https:// URL; set send.unsubscribe, or remove this key");
-	return NULL;
+	return nullptr;
 }
 
 bool email_validate_rules(const struct profile *profile, const char **key, struct err *err)

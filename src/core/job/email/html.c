@@ -7,7 +7,7 @@
 #include <strings.h>
 
 #define SPACE " \t\r\n\f"
-#define ONE_OF(name, ...) is_one_of((name), (const char *const[]){__VA_ARGS__, NULL})
+#define ONE_OF(name, ...) is_one_of((name), (const char *const[]){__VA_ARGS__, nullptr})
 
 static bool is_one_of(struct str name, const char *const *names)
 {

@@ -16,7 +16,7 @@ enum { QUOTED_BYTES_MAX = 40 };
 
 /* The members of struct layout_values. The last three are single words that we choose. */
 enum { OWN_BODY, OWN_SUBJECT, OWN_LANG, OWN_DIR, OWN_ALIGN };
-static const char *const own_names[] = {"body", "subject", "lang", "dir", "align", NULL};
+static const char *const own_names[] = {"body", "subject", "lang", "dir", "align", nullptr};
 
 static struct str before(struct str text, const struct placeholder *p)
 {
@@ -31,19 +31,19 @@ const struct declaration *placeholder_declaration(const struct profile *profile,
 	const struct declaration *list, *found = declarations_find(profile, p->name, &list);
 
 	if (!p->name.n || str_has_any(p->name, "{}\n"))
-		return ERR_SET(err, NULL, "\"%.*s\" is not a placeholder; write {{NAME}}",
+		return ERR_SET(err, nullptr, "\"%.*s\" is not a placeholder; write {{NAME}}",
 			       STR_ARG(str_cut(p->whole, QUOTED_BYTES_MAX)));
 	if (!profile->n_variable)
-		return ERR_SET(err, NULL,
+		return ERR_SET(err, nullptr,
 			       "\"%.*s\" is not declared; add it to the profile's "
 			       "`variables`",
 			       STR_ARG(p->name));
 	if (!declarations_allow(profile, p->name, USE_IN_TEMPLATE, err))
-		return NULL;
+		return nullptr;
 	if (is_list)
 		*is_list = list;
 	else if (list)
-		return ERR_SET(err, NULL, "{{%.*s}} is a list; name a single value",
+		return ERR_SET(err, nullptr, "{{%.*s}} is a list; name a single value",
 			       STR_ARG(p->name));
 	return found ? found : &today;
 }
@@ -52,7 +52,7 @@ static const struct job_variable *value_of(const struct job *job, struct str nam
 {
 	const struct job_variable *v = variables_find(job, name, -1);
 
-	return v && v->typed.value.n ? v : NULL; /* a default may be empty */
+	return v && v->typed.value.n ? v : nullptr; /* a default may be empty */
 }
 
 /* ---- URLs ---- */
@@ -89,7 +89,7 @@ bool url_validate(const struct profile *profile, struct str url, struct err *err
 	struct str rest = url;
 
 	for (struct placeholder p; placeholder_next(&rest, &p);) {
-		const struct declaration *d = placeholder_declaration(profile, &p, NULL, err);
+		const struct declaration *d = placeholder_declaration(profile, &p, nullptr, err);
 
 		if (!d || !fits_url(url, &p, d->value.type, err))
 			return false;
@@ -105,7 +105,7 @@ struct str url_fill(struct arena *a, const struct job *job, struct str url)
 		const struct job_variable *v = value_of(job, p.name);
 
 		if (!v)
-			return str_c(NULL);
+			return str_c(nullptr);
 		const struct str value = printed_in_link(a, &v->typed, before(url, &p));
 
 		filled = arena_printf(a, "%s%.*s%.*s", filled.p, STR_ARG(before(from, &p)),
@@ -164,7 +164,7 @@ static bool is_placeholder_valid(const struct profile *profile, struct html_part
 		return ERR_SET(err, false, "a placeholder has a line break; put it on one line");
 	if (str_among(p->name, own_names) >= 0)
 		return fits_place(part, p, VARIABLE_STRING, err);
-	const struct declaration *d = placeholder_declaration(profile, p, NULL, err);
+	const struct declaration *d = placeholder_declaration(profile, p, nullptr, err);
 
 	return d && fits_place(part, p, d->value.type, err) &&
 	       (!d->value.is_optional || d->value.default_value.n ||
@@ -215,7 +215,7 @@ struct str layout_lines(struct arena *a, const struct job *job, struct str html)
 		for (struct placeholder p; placeholder_next(&rest, &p);)
 			is_complete &= str_among(p.name, own_names) >= 0 || value_of(job, p.name);
 		if (is_complete)
-			buf_put(&out, line.p, line.n + (html.p != NULL));
+			buf_put(&out, line.p, line.n + (html.p != nullptr));
 	}
 	return arena_take(a, &out);
 }
@@ -225,7 +225,7 @@ static void put_value(struct filler *f, struct html_part part, const struct plac
 	const struct str own_values[] = {f->own->body, f->own->subject, f->own->lang, f->own->dir,
 					 f->own->align};
 	const int own = str_among(p->name, own_names);
-	const struct job_variable *v = own < 0 ? value_of(f->s->job, p->name) : NULL;
+	const struct job_variable *v = own < 0 ? value_of(f->s->job, p->name) : nullptr;
 	const struct variable typed = v ? v->typed : (struct variable){.value = own_values[own]};
 	struct arena *a = f->s->scratch;
 	const struct str head = before(part.text, p);
@@ -275,5 +275,5 @@ struct str layout_fill(struct screening *s, const struct layout_values *own)
 				      (const void *)arena_take(a, &f.printed).p, n};
 	const struct str html = arena_take(a, &f.html);
 
-	return printed_validate(s, &seen) ? html : str_c(NULL);
+	return printed_validate(s, &seen) ? html : str_c(nullptr);
 }

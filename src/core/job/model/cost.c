@@ -195,7 +195,7 @@ void cost_check_usage(struct arena *a, int64_t prompt_bytes, int64_t max_output_
 	if (usage.in <= in && usage.out <= out && response->largest_count <= add(in, out))
 		return;
 	response->class = RESPONSE_unreadable;
-	response->text = str_c(NULL);
+	response->text = str_c(nullptr);
 	response->usage = (struct usage){.in = -1, .out = -1};
 	response->detail = arena_printf(
 		a, "it reports %lld tokens for a prompt of %lld bytes and an output limit of %lld",

@@ -12,9 +12,9 @@
 enum { VERSION_DIGITS_MIN = 3 };
 enum { FLEX_TIMEOUT_MS = 20 * 60 * 1000, THINKING_TOKENS_MAX = 1000000000 };
 
-const char *const tier_names[] = {"standard", "flex", "account", NULL};
-const char *const schema_mode_names[] = {"json_schema", "json_object", "openapi", "none", NULL};
-const char *const max_tokens_names[] = {"max_completion_tokens", "max_tokens", NULL};
+const char *const tier_names[] = {"standard", "flex", "account", nullptr};
+const char *const schema_mode_names[] = {"json_schema", "json_object", "openapi", "none", nullptr};
+const char *const max_tokens_names[] = {"max_completion_tokens", "max_tokens", nullptr};
 
 int64_t model_timeout_ms(const struct model *model)
 {
@@ -55,7 +55,7 @@ int64_t model_thinking_tokens(const struct model *model)
 /* "openai/gpt-5.4" becomes "gpt-5.4". */
 static struct str without_prefixes(struct str id)
 {
-	const char *slash = id.n > 0 ? memrchr(id.p, '/', id.n) : NULL;
+	const char *slash = id.n > 0 ? memrchr(id.p, '/', id.n) : nullptr;
 
 	return slash ? str_sub(id, (size_t)(slash - id.p) + 1, id.n) : id;
 }

@@ -4,7 +4,7 @@
 #include "core/job/response.h"
 
 #define X(name, maybe_billed) #name,
-const char *const response_class_names[] = {RESPONSE_CLASSES(X) NULL};
+const char *const response_class_names[] = {RESPONSE_CLASSES(X) nullptr};
 #undef X
 
 enum response_class response_class_read(struct str name)

@@ -19,7 +19,7 @@ enum { FEW_WORDS = 3, STANDARD_WORDS_MAX = 4, GREETING_WORDS_MAX = 5, PARTICLE_L
 #define COMMAS ",，、،"
 #define COLONS ":："
 
-#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+#define WORDS(...) ((const char *const[]){__VA_ARGS__, nullptr})
 
 /* These are in the form of text_fold(). */
 /* clang-format off */
@@ -40,21 +40,21 @@ static const struct phrases {
 	{WORDS("pt"), WORDS("atenciosamente"), WORDS("prezad")},
 	{WORDS("nl", "af"), WORDS("groet", "groeten"), WORDS("hallo ")},
 	{WORDS("da", "no", "nb", "nn"), WORDS("hilsen"), WORDS("hallo ")},
-	{WORDS("sv"), WORDS("hälsningar"), WORDS(NULL)},
-	{WORDS("fi"), WORDS("terveisin"), WORDS(NULL)},
+	{WORDS("sv"), WORDS("hälsningar"), WORDS(nullptr)},
+	{WORDS("fi"), WORDS("terveisin"), WORDS(nullptr)},
 	{WORDS("cs", "sk"), WORDS("pozdravem"), WORDS("dobrý ", "vážen")},
 	{WORDS("pl"), WORDS("poważaniem"), WORDS("szanown")},
-	{WORDS("ru", "bg"), WORDS("уважением", "пожеланиями"), WORDS(NULL)},
-	{WORDS("zh", "yue"), WORDS("此致", "敬礼", "祝好", "祝福", "问候"), WORDS(NULL)},
+	{WORDS("ru", "bg"), WORDS("уважением", "пожеланиями"), WORDS(nullptr)},
+	{WORDS("zh", "yue"), WORDS("此致", "敬礼", "祝好", "祝福", "问候"), WORDS(nullptr)},
 };
 /* These are also ordinary words, so they only tell the language of a line that is a closing. */
-static const char *const english_ends[] = {"best", "thanks", "thank you", "warmly", "soon", NULL};
+static const char *const english_ends[] = {"best", "thanks", "thank you", "warmly", "soon", nullptr};
 static const char *const unfinished_ends[] = {
-	"is", "are", "has", "includes", "contains", "at", "by", "from", "to", "with", NULL};
-static const char *const abbreviations[] = {"co.", "corp.", "inc.", "jr.", "ltd.", "ltda.", NULL};
+	"is", "are", "has", "includes", "contains", "at", "by", "from", "to", "with", nullptr};
+static const char *const abbreviations[] = {"co.", "corp.", "inc.", "jr.", "ltd.", "ltda.", nullptr};
 static const char *const postscript_starts[] = {
 	"p.s", "p. s.", "p.-s", "p/s", "p.p.s", "ps:", "ps.", "ps ", "p.d.", "p. d.", "pd:", "n.b.",
-	"nb:", "追伸", "附言", "又及", "추신", NULL};
+	"nb:", "追伸", "附言", "又及", "추신", nullptr};
 /* clang-format on */
 
 static bool ends_with(struct str text, const char *characters)
@@ -299,12 +299,12 @@ static bool ends_in_message(struct arena *a, struct str text)
 static bool is_content(struct str text, struct str line)
 {
 	const bool is_in_code = str_count(text, '`') % 2 == 1 || str_has(text, "~~~");
-	const char *closers = NULL;
+	const char *closers = nullptr;
 	int32_t c;
 
 	for (size_t at = 0, end = 0; (c = text_next(text, &end)) >= 0; at = end)
 		if (!closers || text_is_among(c, closers))
-			closers = closers ? NULL : quotation_closers(text, at);
+			closers = closers ? nullptr : quotation_closers(text, at);
 	const struct str previous = take_last_line(&text);
 
 	return is_in_code || closers || ends_with(previous, COLONS) ||

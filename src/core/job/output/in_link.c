@@ -38,7 +38,7 @@ static bool asks_for_value(struct str rest_of_word)
 /* Returns the link from its start if a value after @word is in its path or query; else absent. */
 static struct str open_link(struct arena *a, struct str word)
 {
-	static const char *const starts[] = {"mailto:", "](tel:", "](sms:", "<tel:", NULL};
+	static const char *const starts[] = {"mailto:", "](tel:", "](sms:", "<tel:", nullptr};
 	struct link_finder finder = {.arena = a,
 				     .text = arena_printf(a, "%.*s" ANY_END, STR_ARG(word))};
 
@@ -57,7 +57,7 @@ static struct str open_link(struct arena *a, struct str word)
 		    (span_end(link.span) > (int64_t)word.n || asks_for_value(path)))
 			return str_sub(word, (size_t)link.span.at, word.n);
 	}
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 struct str printed_link_before(struct arena *a, const struct job *job, struct str before, int item)

@@ -43,7 +43,7 @@ struct markdown_parts output_markdown_parts(struct arena *a, const struct profil
 		return prose_parts(a, profile, root);
 
 	const struct field only = {field ? field->name : STR_OF("text"), 0,
-				   field ? field->n : (int64_t)draft->text.n, NULL};
+				   field ? field->n : (int64_t)draft->text.n, nullptr};
 	const struct field *part = field || !draft->n_field ? &only : draft->field;
 	const int n_part = part == &only ? 1 : draft->n_field;
 	struct span *span = arena_array(a, struct span, n_part);
@@ -153,7 +153,7 @@ static struct draft_defect defect_of_values(const struct profile *profile, const
 					    const struct answer *draft)
 {
 	struct arena *a = arena_new();
-	const struct markdown_parts parts = output_markdown_parts(a, profile, draft, NULL);
+	const struct markdown_parts parts = output_markdown_parts(a, profile, draft, nullptr);
 	enum message_id id = MSG_NONE;
 
 	for (int i = 0; i < parts.n && id == MSG_NONE; i++) {
@@ -163,7 +163,7 @@ static struct draft_defect defect_of_values(const struct profile *profile, const
 		id = defect_of(a, output_frame(a, profile, job, node->path), node->text, &earlier);
 	}
 	arena_free(a);
-	return (struct draft_defect){id == MSG_NONE ? str_c(NULL) : STR_OF("text"), {.id = id}};
+	return (struct draft_defect){id == MSG_NONE ? str_c(nullptr) : STR_OF("text"), {.id = id}};
 }
 
 struct draft_defect output_find_display_defect(const struct profile *profile, const struct job *job,
@@ -204,7 +204,7 @@ struct draft_defect output_find_display_defect(const struct profile *profile, co
 bool output_has_raw_html(const struct profile *profile, const struct answer *draft)
 {
 	struct arena *a = arena_new();
-	const struct markdown_parts parts = output_markdown_parts(a, profile, draft, NULL);
+	const struct markdown_parts parts = output_markdown_parts(a, profile, draft, nullptr);
 	bool is_found = false;
 
 	for (int i = 0; i < parts.n && !is_found; i++)

@@ -7,12 +7,12 @@ const struct members *members_of(struct arena *a, const struct profile *profile,
 				 const struct answer *draft)
 {
 	if (!profile->schema)
-		return NULL;
+		return nullptr;
 	struct members *members = arena_alloc(a, sizeof(*members));
 
 	members->a = a;
 	members->profile = profile;
-	members->root = draft ? fields_root(draft->field, draft->n_field) : NULL;
+	members->root = draft ? fields_root(draft->field, draft->n_field) : nullptr;
 	if (members->root)
 		members->described = schema_describe(a, profile->schema, members->root);
 	return members;
@@ -25,7 +25,7 @@ static const struct json_node *follow(const struct members *members, struct str 
 	struct json_path path;
 
 	if (!node || !json_path_read(members->a, str_sub(name, 1, name.n), &path))
-		return NULL;
+		return nullptr;
 	for (const struct json_step *step = path.step; node && step < path.step + path.n; step++) {
 		if (step->key.p || step->index != JSON_PATH_EACH) {
 			node = json_node_step(node, *step);
@@ -34,7 +34,7 @@ static const struct json_node *follow(const struct members *members, struct str 
 		if (item < 0)
 			return node;
 		if (item >= node->n_child)
-			return NULL;
+			return nullptr;
 		for (node++; node->index < item;)
 			node += node->size;
 	}
@@ -52,7 +52,7 @@ int members_last_item(const struct members *members, struct str name)
 static enum variable_type type_of(const struct members *members, const struct json_node *node)
 {
 	const struct value_schema *value = &members->described[node - members->root];
-	const struct str format = value->fitting ? value->fitting->format : str_c(NULL);
+	const struct str format = value->fitting ? value->fitting->format : str_c(nullptr);
 	const bool is_literal = members->profile->format == OUTPUT_MARKDOWN &&
 				profile_is_quotation(members->profile, node->path);
 
@@ -75,7 +75,7 @@ const struct job_variable *members_find(const struct members *members, const str
 	const struct json_node *node = follow(members, name, item);
 
 	if (!node || node->kind == JSON_NULL || json_node_is_container(node))
-		return NULL;
+		return nullptr;
 	struct job_variable *found = arena_alloc(members->a, sizeof(*found));
 
 	found->typed.name = name;

@@ -17,7 +17,7 @@
 
 /* Fields with these names become email headers. */
 static const char *const address_headers[] = {"to",	"cc",	    "bcc",	"from",
-					      "sender", "reply_to", "reply-to", NULL};
+					      "sender", "reply_to", "reply-to", nullptr};
 
 struct inspection {
 	struct screening *s;
@@ -51,7 +51,7 @@ static const struct printed *printed_in(const struct rendered *field, struct spa
 			high = middle;
 	}
 	return low < field->n_printed && overlaps(&field->printed[low], span) ? &field->printed[low]
-									      : NULL;
+									      : nullptr;
 }
 
 /* ---- characters ---- */
@@ -85,7 +85,7 @@ static bool next_line(struct str *rest, struct str *line)
 		end = next;
 	next += c == '\r' && text_at(*rest, next) == '\n';
 	*line = (struct str){rest->p, end};
-	*rest = c < 0 ? str_c(NULL) : (struct str){rest->p + next, rest->n - next};
+	*rest = c < 0 ? str_c(nullptr) : (struct str){rest->p + next, rest->n - next};
 	return true;
 }
 
@@ -203,8 +203,8 @@ static const struct printed *extends_host(const struct rendered *field, const st
 	const struct printed *p = printed_in(field, (struct span){end, 1});
 
 	if (link->host_span.n == 0 || !p || p->span.at != end)
-		return NULL;
-	return text_is_among(field->text.p[end], "/?# ") ? NULL : p;
+		return nullptr;
+	return text_is_among(field->text.p[end], "/?# ") ? nullptr : p;
 }
 
 /* A value may fill in the path or a subdomain of the template's link, but not choose its site. */
@@ -267,7 +267,7 @@ static int32_t caseless_shape(int32_t shape)
  * PIN or ZIP. */
 static bool ends_in_postal_term(struct str key)
 {
-	static const char *const terms[] = {" attn ", " c o ", " cep ", " pln ", " zlp ", NULL};
+	static const char *const terms[] = {" attn ", " c o ", " cep ", " pln ", " zlp ", nullptr};
 
 	for (const char *const *term = terms; *term; term++)
 		if (str_ends(key, str_c(*term)))
@@ -319,7 +319,7 @@ static struct str wording_of(struct arena *a, struct str line)
 
 	if (colon >= 0)
 		return str_sub(key, 0, (size_t)colon + strlen(": "));
-	return key.n > 1 && (has_placeholder || !text_is_word(last)) ? key : str_c(NULL);
+	return key.n > 1 && (has_placeholder || !text_is_word(last)) ? key : str_c(nullptr);
 }
 
 static void list_wordings(struct inspection *in)

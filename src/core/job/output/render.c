@@ -105,8 +105,8 @@ static void put_member(struct renderer *r, const struct job_variable *member,
  * a table and code stay apart by themselves. */
 static void break_line_before(struct renderer *r, struct str line)
 {
-	static const char *const starts[] = {"|", "- ", "* ", "```", "~~~", NULL};
-	static const char *const ends[] = {"  \n", "\\\n", "```\n", "~~~\n", NULL};
+	static const char *const starts[] = {"|", "- ", "* ", "```", "~~~", nullptr};
+	static const char *const ends[] = {"  \n", "\\\n", "```\n", "~~~\n", nullptr};
 
 	if (r->in_code_block || r->out.full)
 		return;
@@ -220,7 +220,7 @@ static struct frame frame_of(struct arena *a, struct filling with, struct str fi
 struct frame render_frame(struct arena *a, const struct profile *profile, const struct job *job,
 			  struct str field, struct str template)
 {
-	return frame_of(a, (struct filling){job, NULL, render_escapes(a, profile, field)}, field,
+	return frame_of(a, (struct filling){job, nullptr, render_escapes(a, profile, field)}, field,
 			template);
 }
 
@@ -296,7 +296,7 @@ static struct answer render_typed(struct arena *a, const struct profile *profile
 
 	if (!with.members->root || with.members->root->kind != JSON_OBJECT)
 		return *draft;
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	JSON_FOR_CHILDREN(member, with.members->root) {
 		if (profile_fixes(profile, member->key))
 			continue;
@@ -309,7 +309,7 @@ static struct answer render_typed(struct arena *a, const struct profile *profile
 		if (profile_fixes(profile, profile->template[i].field))
 			put_rendered(&o, profile, with, profile->template[i].field, STR_OF(""));
 	json_close(&o, '}');
-	return answer_of_json(a, NULL, arena_take(a, &json));
+	return answer_of_json(a, nullptr, arena_take(a, &json));
 }
 
 struct answer output_render(struct arena *a, const struct profile *profile, const struct job *job,

@@ -53,7 +53,7 @@ static struct str key_of(struct arena *a, struct str text)
 	}
 	const struct str result = arena_take(a, &key);
 
-	return has_word ? result : str_c(NULL);
+	return has_word ? result : str_c(nullptr);
 }
 
 /* Whether the draft's edge has @lines. If so, the edge moves past them. */

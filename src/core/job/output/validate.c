@@ -40,7 +40,7 @@ bool output_prints(const struct profile *profile, const struct job *job,
 		   const struct job_variable *v)
 {
 	struct arena *scratch = arena_new();
-	const struct filling with = {.job = job, .members = members_of(scratch, profile, NULL)};
+	const struct filling with = {.job = job, .members = members_of(scratch, profile, nullptr)};
 	bool is_found = false;
 
 	for (int i = 0; i < profile->n_template && !is_found; i++) {
@@ -65,7 +65,7 @@ static struct str missing_neighbor(const struct screening *s, struct str templat
 			if (!members_find(s->members, s->job, p.name, v->item))
 				return p.name;
 	}
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 /* Printing such a line with a gap could change its meaning, so the profile has to decide. */
@@ -150,7 +150,7 @@ static struct str inner_part(const struct profile *profile, const struct answer 
 		return STR_OF("");
 	const struct json_node *node = json_node_get(draft->field->node, field);
 
-	return node && node->kind == JSON_STRING ? node->text : str_c(NULL);
+	return node && node->kind == JSON_STRING ? node->text : str_c(nullptr);
 }
 
 /* @draft is NULL at intake. */
@@ -181,7 +181,7 @@ static enum dead_reason validate_fields(const struct profile *profile, const str
 enum dead_reason output_validate_job(const struct profile *profile, const struct job *job,
 				     struct doubt *doubt, struct err *err)
 {
-	return validate_fields(profile, job, NULL, doubt, err);
+	return validate_fields(profile, job, nullptr, doubt, err);
 }
 
 /* ---- typed drafts in their templates ---- */

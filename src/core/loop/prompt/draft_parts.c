@@ -19,7 +19,7 @@ struct str prompt_marks_around(struct arena *a, struct str value)
 	size_t n_marks = 3;
 
 	if (!has_line_break(value))
-		return str_c(NULL);
+		return str_c(nullptr);
 	for (size_t i = 0, n_in_row = 0; i < value.n; i++) {
 		n_in_row = value.p[i] == '"' ? n_in_row + 1 : 0;
 		n_marks = MAX(n_marks, n_in_row + 1);
@@ -52,7 +52,7 @@ struct shown_draft {
 
 static void add_text(struct template_data *pieces, struct str text)
 {
-	template_add_str(template_add_object(pieces, NULL), "text", text);
+	template_add_str(template_add_object(pieces, nullptr), "text", text);
 }
 
 /* An accepted edit takes the place of the span's @original. */
@@ -60,7 +60,7 @@ static void add_span(struct template_data *pieces, const struct refinement *refi
 		     struct str original)
 {
 	const struct edit_span *span = &refinement->span[i];
-	struct template_data *piece = template_add_object(pieces, NULL);
+	struct template_data *piece = template_add_object(pieces, nullptr);
 
 	if (span->is_open)
 		template_add_int(piece, "span", i + 1);
@@ -90,7 +90,7 @@ static void add_pieces(const struct shown_draft *v, struct template_data *item, 
 
 static struct template_data *add_line(const struct shown_draft *v, const struct json_node *node)
 {
-	struct template_data *line = template_add_object(v->list, NULL);
+	struct template_data *line = template_add_object(v->list, nullptr);
 
 	template_add_str(line, "path", prompt_path(node));
 	return line;
@@ -138,14 +138,14 @@ static void add_values(const struct shown_draft *v, const struct json_node *node
 void add_draft_parts(struct arena *a, struct template_data *data, const struct draft *draft,
 		     const struct refinement *refinement)
 {
-	const struct json_node *root = draft ? draft_root(draft) : NULL;
+	const struct json_node *root = draft ? draft_root(draft) : nullptr;
 	const struct shown_draft v = {a, draft, refinement,
 				      template_add_list(data, root ? "values" : "parts")};
 
 	if (root)
 		add_values(&v, root);
 	for (int part = 0; draft && !root && part < draft_parts(draft); part++) {
-		struct template_data *item = template_add_object(v.list, NULL);
+		struct template_data *item = template_add_object(v.list, nullptr);
 
 		if (draft->n_field)
 			template_add_str(item, "field", draft->field[part].name);

@@ -62,7 +62,7 @@ static bool add_figure(const struct rendering *r, struct template_data *list,
 {
 	const struct draft *draft = r->draft;
 	const struct draft_figure *end = draft->figures.figure + draft->figures.n;
-	struct template_data *item = template_add_object(list, NULL);
+	struct template_data *item = template_add_object(list, nullptr);
 	struct template_data *contexts = template_add_list(item, "contexts");
 	struct str shown[CONTEXTS_MAX];
 	int n_shown = 0, n_omitted = 0;
@@ -87,7 +87,7 @@ static bool add_figure(const struct rendering *r, struct template_data *list,
 		if (str_row(context, shown, n_shown))
 			continue;
 		shown[n_shown++] = context;
-		template_add_str(contexts, NULL, quote_of(r->a, context));
+		template_add_str(contexts, nullptr, quote_of(r->a, context));
 	}
 	template_add_int(item, "more", n_omitted);
 	template_add_bool(item, "proposed", is_proposed);
@@ -101,7 +101,7 @@ static void add_unstated_results(const struct rendering *r, struct template_data
 
 	for (const struct calculation *c = all->item; c < all->item + all->n; c++)
 		if (c->is_unstated)
-			template_add_str(list, NULL,
+			template_add_str(list, nullptr,
 					 quote_of(r->a, arena_printf(r->a, "%s = %s", c->figure.p,
 								     c->formula.p)));
 }
@@ -117,8 +117,8 @@ void add_derived_figures(const struct rendering *r, struct template_data *data)
 		if (f->no != next_no || !figure_is_asked(all, next_no++))
 			continue;
 		has_proposal |= add_figure(r, list, f);
-		has_formula |= f->formula.p != NULL;
-		has_exact |= f->exact.p != NULL;
+		has_formula |= f->formula.p != nullptr;
+		has_exact |= f->exact.p != nullptr;
 	}
 	template_add_bool(data, "has_formula", has_formula);
 	template_add_bool(data, "has_exact", has_exact);
@@ -133,7 +133,7 @@ static const struct variable *variable_of(const struct job_spec *spec, struct st
 					  struct str text)
 {
 	if (!str_starts(source, "variables."))
-		return NULL;
+		return nullptr;
 
 	const struct str name = str_sub(source, strlen("variables."), source.n);
 	const struct variable *v = str_row(name, spec->variable, spec->n_variable);
@@ -141,7 +141,7 @@ static const struct variable *variable_of(const struct job_spec *spec, struct st
 
 	for (size_t i = 0; i < text.n; i++)
 		has_letter |= isalpha((unsigned char)text.p[i]) != 0;
-	return v && (v->exact.p || !has_letter || str_has(text, " ")) ? v : NULL;
+	return v && (v->exact.p || !has_letter || str_has(text, " ")) ? v : nullptr;
 }
 
 /* The job's evidence keeps only the first variable with a figure, so each gets its own. */
@@ -189,7 +189,7 @@ void add_copied_figures(const struct rendering *r, struct template_data *data)
 	for (const struct draft_figure *f = all->figure; f < all->figure + all->n; f++) {
 		const struct str text = span_text(r->draft->text, f->span);
 		const struct variable *v = str_row(text, shown, n)
-						   ? NULL
+						   ? nullptr
 						   : variable_of(&r->job->spec, f->source, text);
 
 		if (!v)
@@ -198,7 +198,7 @@ void add_copied_figures(const struct rendering *r, struct template_data *data)
 			template_add_bool(data, "more_copied", true);
 			return;
 		}
-		struct template_data *item = template_add_object(list, NULL);
+		struct template_data *item = template_add_object(list, nullptr);
 
 		shown[n++] = text;
 		template_add_str(item, "text", quote_of(r->a, text));
@@ -212,6 +212,6 @@ void add_lost_figures(const struct rendering *r, struct template_data *data)
 	const int n_shown = MIN(r->draft->n_lost, LOST_MAX);
 
 	for (int i = 0; i < n_shown; i++)
-		template_add_str(list, NULL, quote_of(r->a, r->draft->lost[i]));
+		template_add_str(list, nullptr, quote_of(r->a, r->draft->lost[i]));
 	template_add_int(data, "more_lost", r->draft->n_lost - n_shown);
 }

@@ -190,7 +190,7 @@ static void add_critique_format(struct arena *a, const struct profile *profile, 
 	struct template_data *categories = template_add_list(data, "quoted_categories");
 
 	for (int i = 0; i < profile->n_category; i++)
-		template_add_str(categories, NULL, json_quote(a, profile->category[i]));
+		template_add_str(categories, nullptr, json_quote(a, profile->category[i]));
 	template_add_bool(data, "figures", with_figures);
 	template_add_bool(data, "plain_text", profile->critique == CRITIQUE_TEXT);
 	template_add_bool(data, "plain_issues", profile->critique == CRITIQUE_PLAIN_ISSUES);
@@ -205,7 +205,7 @@ static void add_criteria(const struct criteria *criteria, struct template_data *
 	struct template_data *list = template_add_list(data, "criteria");
 
 	for (int i = 0; i < criteria->n; i++) {
-		struct template_data *item = template_add_object(list, NULL);
+		struct template_data *item = template_add_object(list, nullptr);
 
 		template_add_str(item, "name", criteria->item[i].name);
 		template_add_str(item, "sentence", criteria->item[i].sentence);
@@ -234,8 +234,8 @@ struct template_data *format_data(struct arena *a, const struct profile *profile
 	const struct str *part = profile_parts(profile, &n);
 
 	for (int i = 0; i < n; i++)
-		template_add_str(parts, NULL, profile->schema ? STR_OF(FORMAT_OUTPUT) : part[i]);
-	template_add_bool(data, "typed", profile->schema != NULL);
+		template_add_str(parts, nullptr, profile->schema ? STR_OF(FORMAT_OUTPUT) : part[i]);
+	template_add_bool(data, "typed", profile->schema != nullptr);
 	template_add_str(data, "role", str_c(role_names[call->role]));
 	template_add_str(data, "want", str_c(want_names[call->want]));
 	template_add_bool(data, "delimiters", format_uses_delimiters(call->want, call->model));
@@ -353,14 +353,14 @@ struct str format_refusal_note(struct arena *a, struct str profile_name, const s
 struct str format_schema_note(struct arena *a, const struct profile *profile, enum role role)
 {
 	if (!format_is_typed(profile, format_want(role)) || !profile_has_role(profile, role))
-		return str_c(NULL);
+		return str_c(nullptr);
 
 	const struct model *model = profile_model(profile, role);
 	const struct strict_schema strict = strict_schema(a, profile->schema, model);
 
 	if (!strict.gap.p || (role != ROLE_GENERATOR &&
 			      str_eq(model->name, profile_model(profile, ROLE_GENERATOR)->name)))
-		return str_c(NULL);
+		return str_c(nullptr);
 	return describe_gap(a, profile->name, model, strict.json.p ? "only partly" : "not",
 			    strict.gap);
 }

@@ -11,7 +11,7 @@
 static struct str quote_of(const struct draft *draft, struct span span)
 {
 	const struct json_node *node =
-		draft_root(draft) ? json_node_at(draft_root(draft), span.at) : NULL;
+		draft_root(draft) ? json_node_at(draft_root(draft), span.at) : nullptr;
 
 	return node && json_node_is_container(node) ? node->json : span_text(draft->text, span);
 }
@@ -20,7 +20,7 @@ static struct str quote_of(const struct draft *draft, struct span span)
 static struct template_data *add_issue(const struct rendering *r, struct template_data *list,
 				       const struct issue *issue)
 {
-	struct template_data *item = template_add_object(list, NULL);
+	struct template_data *item = template_add_object(list, nullptr);
 
 	template_add_bool(item, "is_repair", r->call->is_repair);
 	template_add_str(item, "category", issue->category);
@@ -50,7 +50,7 @@ static void add_issue_with_snippet(const struct rendering *r, struct template_da
 
 static void add_failed_check(struct template_data *list, const struct check_result *result)
 {
-	struct template_data *item = template_add_object(list, NULL);
+	struct template_data *item = template_add_object(list, nullptr);
 
 	template_add_str(item, "name", result->check->name);
 	template_add_bool(item, "is_hard", check_is_hard(result));
@@ -77,7 +77,7 @@ void add_checks(const struct rendering *r, struct template_data *data)
 		for (int k = 0; k < run[i].n_issue; k++)
 			add_issue_with_snippet(r, issues, &run[i].issue[k]);
 		if (run[i].n_issue == 0)
-			template_add_str(quiet_tools, NULL, run[i].tool);
+			template_add_str(quiet_tools, nullptr, run[i].tool);
 		n_findings += run[i].n_issue;
 	}
 	template_add_bool(data, "has_findings", n_findings > 0);
@@ -91,7 +91,7 @@ void add_passages(const struct rendering *r, struct template_data *data)
 	for (int i = 0; i < r->draft->passages.n; i++) {
 		const struct passage *passage = &r->draft->passages.item[i];
 		const struct span context = anchor_sentence(text, passage->span);
-		struct template_data *item = template_add_object(list, NULL);
+		struct template_data *item = template_add_object(list, nullptr);
 		int rank;
 		const int n = passage_occurrences(passage, r->draft, &rank);
 
@@ -128,16 +128,16 @@ static void add_wrong_span(const struct rendering *r, struct template_data *list
 	const struct refinement *refinement = r->history->refinement;
 	const struct edit_span *span = &refinement->span[i];
 	const struct str text = refinement->draft->text;
-	const struct issue *last = NULL;
+	const struct issue *last = nullptr;
 	struct issue own = {0};
-	struct template_data *issues = NULL;
+	struct template_data *issues = nullptr;
 
 	for (const struct flagged *flag = span->flag; flag < span->flag + span->n_flag; flag++) {
 		if (flag->issue->n_match > 0 || flag->is_offered ||
 		    (flag->issue == last && str_eq(suggestion_for(flag), own.suggestion)))
 			continue;
 		if (!issues) {
-			struct template_data *item = template_add_object(list, NULL);
+			struct template_data *item = template_add_object(list, nullptr);
 
 			template_add_int(item, "no", i + 1);
 			template_add_str(item, "text", quote_of(refinement->draft, span->range));
@@ -167,7 +167,7 @@ static void add_ambiguous_snippet(const struct rendering *r, struct template_dat
 {
 	const struct refinement *refinement = r->history->refinement;
 	const struct str text = refinement->draft->text;
-	struct template_data *spans = NULL, *issues = NULL;
+	struct template_data *spans = nullptr, *issues = nullptr;
 
 	for (int i = 0; i < refinement->n_span; i++) {
 		const struct edit_span *span = &refinement->span[i];
@@ -175,7 +175,7 @@ static void add_ambiguous_snippet(const struct rendering *r, struct template_dat
 		if (!span->is_open || !edit_span_has_issue(span, issue))
 			continue;
 		if (!spans) {
-			struct template_data *item = template_add_object(list, NULL);
+			struct template_data *item = template_add_object(list, nullptr);
 
 			template_add_str(item, "text", issue->snippet);
 			template_add_bool(item, "may_be_right",
@@ -184,7 +184,7 @@ static void add_ambiguous_snippet(const struct rendering *r, struct template_dat
 			issues = template_add_list(item, "issues");
 		}
 
-		struct template_data *match = template_add_object(spans, NULL);
+		struct template_data *match = template_add_object(spans, nullptr);
 
 		template_add_int(match, "no", i + 1);
 		template_add_str(
@@ -202,7 +202,7 @@ static void add_offer(const struct rendering *r, struct template_data *list,
 		      const struct issue *issue)
 {
 	const struct refinement *refinement = r->history->refinement;
-	struct template_data *spans = NULL;
+	struct template_data *spans = nullptr;
 
 	for (int i = 0; i < refinement->n_span; i++) {
 		const struct edit_span *span = &refinement->span[i];
@@ -211,12 +211,12 @@ static void add_offer(const struct rendering *r, struct template_data *list,
 			if (!span->is_open || !f->is_offered || f->issue != issue)
 				continue;
 			if (!spans) {
-				struct template_data *item = template_add_object(list, NULL);
+				struct template_data *item = template_add_object(list, nullptr);
 
 				spans = template_add_list(item, "spans");
 				add_issue(r, template_add_list(item, "issues"), issue);
 			}
-			template_add_int(spans, NULL, i + 1);
+			template_add_int(spans, nullptr, i + 1);
 		}
 	}
 }

@@ -67,7 +67,7 @@ static void add_rule(struct rules *rules, struct str field, struct str text)
 	if (!text.p)
 		return;
 
-	struct template_data *rule = template_add_object(rules->list, NULL);
+	struct template_data *rule = template_add_object(rules->list, nullptr);
 
 	template_add_str(rule, "field", field);
 	template_add_str(rule, "rule", text);
@@ -84,7 +84,7 @@ static void add_check_rule(const struct rendering *r, struct rules *rules,
 		.derived = profile_derived_policy(r->profile),
 		.for_critic = r->call->role == ROLE_CRITIC,
 		.for_repair = r->call->is_repair && r->call->role == ROLE_REFINER,
-		.evidence = grounding_is_narrow(check) ? history_evidence(r->history, r->a) : NULL};
+		.evidence = grounding_is_narrow(check) ? history_evidence(r->history, r->a) : nullptr};
 	struct buf text = BUF(PROMPT_BYTES_MAX);
 
 	if (r->out->full)
@@ -115,7 +115,7 @@ void add_general_rules(const struct rendering *r, struct template_data *data)
 	for (int i = 0; i < p->n_constraint; i++)
 		if (r->call->role == ROLE_GENERATOR ||
 		    !format_is_referral_rule(p, &p->constraint[i]))
-			add_rule(&rules, str_c(NULL),
+			add_rule(&rules, str_c(nullptr),
 				 localized_text(&p->constraint[i], r->job->spec.locale));
 	for (int i = 0; i < p->n_check; i++)
 		if (!p->check[i].type->quotes_job)
@@ -133,14 +133,14 @@ static void add_constraints(const struct rendering *r, struct template_data *dat
 	struct template_data *requests = template_add_list(data, "requests");
 
 	for (int i = 0; i < job->spec.n_constraint; i++)
-		add_rule(&rules, str_c(NULL), job->spec.constraint[i]);
+		add_rule(&rules, str_c(nullptr), job->spec.constraint[i]);
 	for (int i = 0; i < p->n_check; i++)
 		if (p->check[i].type->quotes_job)
 			add_check_rule(r, &rules, &p->check[i]);
 	for (int i = 0; i < job->spec.n_check; i++)
 		add_check_rule(r, &rules, &job->spec.check[i]);
 	for (int i = 0; i < job->n_issue; i++) {
-		struct template_data *request = template_add_object(requests, NULL);
+		struct template_data *request = template_add_object(requests, nullptr);
 
 		if (job->issue[i].snippet.n)
 			template_add_str(request, "snippet", job->issue[i].snippet);
@@ -166,11 +166,11 @@ static struct str delimited(struct arena *a, struct str value)
 static void add_variable_list(const struct rendering *r, struct template_data *data, bool delimits)
 {
 	struct template_data *list = template_add_list(data, "variables");
-	const int n = r->job->spec.n_variable - (r->day.p != NULL); /* `today` is the last */
+	const int n = r->job->spec.n_variable - (r->day.p != nullptr); /* `today` is the last */
 
 	for (int i = 0; i < n; i++) {
 		const struct variable *v = &r->job->spec.variable[i];
-		struct template_data *item = template_add_object(list, NULL);
+		struct template_data *item = template_add_object(list, nullptr);
 
 		template_add_str(item, "name", variable_label(v));
 		template_add_str(item, "value", delimits ? delimited(r->a, v->value) : v->value);
@@ -199,14 +199,14 @@ struct str prompt_variables(struct arena *a, const struct job *job, bool delimit
 static void add_draft(const struct rendering *r, struct template_data *data)
 {
 	add_draft_parts(r->a, data, r->draft,
-			r->call->want == WANT_EDITS ? r->history->refinement : NULL);
+			r->call->want == WANT_EDITS ? r->history->refinement : nullptr);
 }
 
 /* The second of two drafts that are compared. */
 static void add_other(const struct rendering *r, struct template_data *data)
 {
 	if (r->call->want == WANT_COMPARISON)
-		add_draft_parts(r->a, data, &r->history->draft[1 - r->call->draft_no], NULL);
+		add_draft_parts(r->a, data, &r->history->draft[1 - r->call->draft_no], nullptr);
 }
 
 /* ---- filling in ---- */
@@ -255,5 +255,5 @@ void render_role_template(struct rendering *r, struct str part)
 {
 	const struct renderer renderer = {.context = r, .expand = expand_placeholder};
 
-	template_render(&renderer, part, NULL, r->out);
+	template_render(&renderer, part, nullptr, r->out);
 }

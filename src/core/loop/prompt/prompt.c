@@ -38,7 +38,7 @@ static void add_output_templates(const struct rendering *r, struct template_data
 	int n;
 	const struct str *part = profile_parts(p, &n);
 
-	template_add_bool(data, "prints_values", p->schema != NULL);
+	template_add_bool(data, "prints_values", p->schema != nullptr);
 	for (int i = 0; i < (p->schema ? p->n_template : n); i++) {
 		const struct str field = p->schema ? p->template[i].field : part[i];
 		const struct str text = output_template(p, r->job, field);
@@ -46,7 +46,7 @@ static void add_output_templates(const struct rendering *r, struct template_data
 		if (!text.p || adds_nothing(text, field))
 			continue;
 
-		struct template_data *item = template_add_object(list, NULL);
+		struct template_data *item = template_add_object(list, nullptr);
 
 		template_add_str(item, "field", field);
 		template_add_str(item, "text", str_trim(text));
@@ -56,7 +56,7 @@ static void add_output_templates(const struct rendering *r, struct template_data
 /* Absent if the job has a variable `today` of its own, or no day. */
 static struct str day_of(const struct job *job)
 {
-	return job->today_variable ? job->today_variable->typed.value : str_c(NULL);
+	return job->today_variable ? job->today_variable->typed.value : str_c(nullptr);
 }
 
 struct str prompt_day(struct arena *a, const struct job *job)
@@ -159,9 +159,9 @@ static void add_spans(const struct refinement *refinement, struct template_data 
 	for (int i = 0; i < refinement->n_span; i++) {
 		if (!refinement->span[i].is_open)
 			continue;
-		template_add_int(list, NULL, i + 1);
+		template_add_int(list, nullptr, i + 1);
 		if (edit_span_is_disputable(refinement, &refinement->span[i]))
-			template_add_int(disputable, NULL, i + 1);
+			template_add_int(disputable, nullptr, i + 1);
 		has_optional_span |= edit_span_is_optional(refinement, &refinement->span[i]);
 	}
 	template_add_bool(data, "has_optional_span", has_optional_span);
@@ -213,7 +213,7 @@ static void add_standard_text(const struct rendering *r, struct template_data *d
 	const struct str *field = profile_parts(r->profile, &n);
 
 	for (int i = 0; i < n; i++) {
-		struct template_data *item = template_add_object(list, NULL);
+		struct template_data *item = template_add_object(list, nullptr);
 
 		if (n > 1)
 			template_add_str(item, "field", field[i]);
@@ -243,7 +243,7 @@ static void add_part(const struct rendering *r, struct template_data *data)
 	const struct part part = r->call->part;
 	int n = 0;
 
-	for (const struct chunk *c = NULL;
+	for (const struct chunk *c = nullptr;
 	     part.span.n > 0 && (c = reading_next_chunk(r->history->reading, part, c));)
 		n++;
 	template_add_int(data, "n_passages", n);
@@ -258,7 +258,7 @@ static void write_padding(const struct rendering *r)
 	struct template_data *lines = template_add_list(data, "lines");
 
 	for (int i = 0; i < PADDING_LINES; i++)
-		template_add_int(lines, NULL, i);
+		template_add_int(lines, nullptr, i);
 	builtin_render(r->job->spec.language, "padding", data, r->out);
 }
 
@@ -363,7 +363,7 @@ void prompt_write(const struct history *history, const struct call *call, struct
 			      .profile = p,
 			      .job = history->job,
 			      .call = call,
-			      .draft = call->draft_no < 0 ? NULL : &history->draft[call->draft_no],
+			      .draft = call->draft_no < 0 ? nullptr : &history->draft[call->draft_no],
 			      .is_brief = call->is_repair && call->role == ROLE_REFINER &&
 					  !refinement_needs_data(history->refinement)};
 	struct str system, user;

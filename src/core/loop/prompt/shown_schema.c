@@ -22,7 +22,7 @@ static struct str letters_of(struct arena *a, struct str name)
 static bool says_nothing(struct arena *a, const struct json_node *keyword)
 {
 	static const char *const for_programs[] = {"$schema", "$id", "$comment", "discriminator",
-						   NULL};
+						   nullptr};
 
 	if (str_is(keyword->key, "title"))
 		return str_eq(letters_of(a, keyword->text), letters_of(a, keyword->parent->key));
@@ -33,8 +33,8 @@ static bool says_nothing(struct arena *a, const struct json_node *keyword)
 static void put_node(struct arena *a, struct json_out *o, const struct json_node *node,
 		     bool has_names)
 {
-	static const char *const maps[] = {"properties", "$defs", "definitions", NULL};
-	static const char *const values[] = {"enum", "const", "default", "examples", NULL};
+	static const char *const maps[] = {"properties", "$defs", "definitions", nullptr};
+	static const char *const values[] = {"enum", "const", "default", "examples", nullptr};
 	const bool is_object = node->kind == JSON_OBJECT;
 
 	if (!json_node_is_container(node)) {

@@ -18,7 +18,7 @@ struct shown_source {
 static struct shown_source add_source(struct template_data *list, const struct source *source,
 				      bool has_pages)
 {
-	struct template_data *item = template_add_object(list, NULL);
+	struct template_data *item = template_add_object(list, nullptr);
 
 	template_add_str(item, "id", source->id);
 	if (source->title.n)
@@ -33,7 +33,7 @@ static void add_gap(struct shown_source *s, int64_t until)
 	const struct str between = span_text(s->source->text, span_between(s->end, until));
 
 	if (!str_only(between, " \t\r\n\f"))
-		template_add_bool(template_add_object(s->pieces, NULL), "is_gap", true);
+		template_add_bool(template_add_object(s->pieces, nullptr), "is_gap", true);
 }
 
 /* Adds a span that begins on @page, as one piece for each page. @no is its number, or 0. */
@@ -48,7 +48,7 @@ static void add_pieces(struct shown_source *s, struct span span, int64_t page, i
 		if (!is_verbatim && (text = str_trim(text)).n == 0)
 			continue;
 
-		struct template_data *piece = template_add_object(s->pieces, NULL);
+		struct template_data *piece = template_add_object(s->pieces, nullptr);
 
 		template_add_int(piece, "page", s->has_pages && page != s->page ? page : 0);
 		template_add_int(piece, "no", no);
@@ -78,7 +78,7 @@ static void add_part(const struct rendering *r, struct template_data *list)
 	struct shown_source s = {0};
 	int no = 0;
 
-	for (const struct chunk *c = NULL;
+	for (const struct chunk *c = nullptr;
 	     (c = reading_next_chunk(r->history->reading, r->call->part, c));) {
 		const struct source *source = &r->job->spec.sources[c->source];
 		const struct span heading = {c->heading.at - c->source_at, c->heading.n};

@@ -70,7 +70,7 @@ static void describe(struct buf *text, const struct schema *s)
 	add_keyword(text, "format", s->format);
 	add_count(text, "minItems", s->min_items);
 	add_count(text, "maxItems", s->max_items);
-	add_keyword(text, "uniqueItems", str_c(s->unique_items ? "true" : NULL));
+	add_keyword(text, "uniqueItems", str_c(s->unique_items ? "true" : nullptr));
 	add_count(text, "minProperties", s->min_members);
 	add_count(text, "maxProperties", s->max_members);
 }
@@ -112,13 +112,13 @@ static void put_choices(struct translator *w, struct variant v, struct buf *desc
 	struct json_out list = {.buf = &text};
 	int n = 0;
 
-	json_open(&list, NULL, '[');
+	json_open(&list, nullptr, '[');
 	for (int i = 0; i < v.schema->n_choice; i++) {
 		const struct json_node *choice = v.schema->choice[i];
 
 		if (choice->kind != v.kind && !(is_number(choice->kind) && is_number(v.kind)))
 			continue;
-		json_put_raw(&list, NULL, choice->json);
+		json_put_raw(&list, nullptr, choice->json);
 		is_enum &= is_plain(choice->json);
 		n++;
 	}
@@ -227,13 +227,13 @@ static bool put_union(struct translator *w, struct variant *variant, int n, bool
 		for (int k = 0; k < i; k++)
 			if (begin_alike(variant[k], variant[i]))
 				return give_up(w, "a union of objects with the same first member");
-		json_open(&w->o, NULL, '{');
+		json_open(&w->o, nullptr, '{');
 		if (!put_variant(w, variant[i], &description, level))
 			return false;
 		json_close(&w->o, '}');
 	}
 	if (is_nullable)
-		json_put_raw(&w->o, NULL, STR_OF("{\"type\":\"null\"}"));
+		json_put_raw(&w->o, nullptr, STR_OF("{\"type\":\"null\"}"));
 	json_close(&w->o, ']');
 	return !w->is_openapi || give_up(w, "a union, which OpenAPI schemas lack");
 }
@@ -282,7 +282,7 @@ static struct str obstacle_of(struct translator *w, const struct schema *schema,
 	if (model->schema_mode == SCHEMA_MODE_JSON_OBJECT || model->schema_mode == SCHEMA_MODE_NONE)
 		return arena_printf(w->a, "its schema_mode is %s",
 				    schema_mode_names[model->schema_mode]);
-	if (!put_schema(w, NULL, schema, false, 1) && !w->obstacle)
+	if (!put_schema(w, nullptr, schema, false, 1) && !w->obstacle)
 		return arena_printf(w->a,
 				    "the schema has over %d bytes with its references inlined",
 				    STRICT_BYTES_MAX);
@@ -294,7 +294,7 @@ static struct str obstacle_of(struct translator *w, const struct schema *schema,
 				    "the schema has %d unions and optional members, and %.*s "
 				    "has room for %d",
 				    w->n_union - 1, STR_ARG(model->id), unions_max - 1);
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 struct strict_schema strict_schema(struct arena *a, const struct schema *schema,
@@ -315,5 +315,5 @@ struct strict_schema strict_schema(struct arena *a, const struct schema *schema,
 	return (struct strict_schema){
 		.json = arena_take(a, &text),
 		.gap = str_c(w.has_excess_choices ? "the schema has more choices than an API takes"
-						  : NULL)};
+						  : nullptr)};
 }

@@ -22,7 +22,7 @@ bool template_split(struct str text, struct str *system, struct str *user)
 static const struct prompt_placeholder *find_variable(struct placeholder p)
 {
 	if (p.whole.n != p.name.n + strlen("{{}}"))
-		return NULL;
+		return nullptr;
 	return str_row(p.name, prompt_placeholders, N_PLACEHOLDERS);
 }
 

@@ -190,5 +190,5 @@ const struct chunk *reading_next_chunk(const struct reading *reading, struct par
 	for (; c < end && c->span.at < span_end(part.span); c++)
 		if (c->n_chosen >= part.pass)
 			return c;
-	return NULL;
+	return nullptr;
 }

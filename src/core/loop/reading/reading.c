@@ -117,7 +117,7 @@ bool reading_shrink(struct history *history, const struct call *call)
 	int64_t n_bytes = call->role == ROLE_READER ? 0 : sources_shown_bytes(&history->job->spec);
 
 	reading_begin(history);
-	for (const struct chunk *c = NULL;
+	for (const struct chunk *c = nullptr;
 	     (c = reading_next_chunk(history->reading, call->part, c));)
 		n_bytes += c->span.n;
 	if (is_brief || n_bytes / 2 < history->reading->chunk_bytes_max)
@@ -179,7 +179,7 @@ static struct part part_from(const struct history *history, int64_t pass, int64_
 	int n = 0;
 
 	room = MIN(room, affordable);
-	for (const struct chunk *c = NULL; (c = reading_next_chunk(reading, rest, c)); n++) {
+	for (const struct chunk *c = nullptr; (c = reading_next_chunk(reading, rest, c)); n++) {
 		room -= c->source == source ? 0 : c->frame_bytes;
 		source = c->source;
 		room -= MARK_BYTES + c->span.n + (c->heading.at == heading_at ? 0 : c->heading.n);
@@ -291,10 +291,10 @@ struct part reading_next_part(const struct history *history)
 static bool read_choice(const struct history *history, const struct call *call,
 			const struct json *object, struct parsed_response *out, struct err *err)
 {
-	static const char *const keys[] = {"nonce", "passages", NULL};
+	static const char *const keys[] = {"nonce", "passages", nullptr};
 	const struct json *list = json_get(object, "passages");
 	bool is_chosen[READER_CHUNKS_MAX + 1] = {false};
-	const struct chunk *chunk[READER_CHUNKS_MAX + 1] = {NULL};
+	const struct chunk *chunk[READER_CHUNKS_MAX + 1] = {nullptr};
 	int n = 0;
 
 	while (n < READER_CHUNKS_MAX &&

@@ -81,17 +81,17 @@ static void add_objection(struct parser *r, struct objection objection, struct s
 static struct str read_words(const struct parser *r, const struct json *value)
 {
 	if (json_kind(value) != JSON_STRING)
-		return str_c(NULL);
+		return str_c(nullptr);
 
 	const struct str text = str_cut(text_trim(json_str(value)), ARGUMENT_BYTES_MAX);
 
-	return text_words(text) > 0 ? arena_str(r->history->arena, text) : str_c(NULL);
+	return text_words(text) > 0 ? arena_str(r->history->arena, text) : str_c(nullptr);
 }
 
 static void add_text(struct evidence *data, struct str text)
 {
 	if (text.n > 0)
-		evidence_add(data, text, str_c(NULL), UNTRUSTED);
+		evidence_add(data, text, str_c(nullptr), UNTRUSTED);
 }
 
 /* Returns what a dispute may quote. Unlike the job's own evidence, it has the day and the
@@ -149,12 +149,12 @@ static const struct objection *dispute_for(const struct refinement *refinement,
 	if (!edit_span_is_optional(refinement, span) ||
 	    !edit_span_is_disputable(refinement, span) ||
 	    edits_address(refinement, edit, span->flag->issue))
-		return NULL;
+		return nullptr;
 	for (int k = 0; k < refinement->n_span; k++)
 		if (dispute[k].reason.p &&
 		    edit_span_has_issue(&refinement->span[k], span->flag->issue))
 			return &dispute[k];
-	return NULL;
+	return nullptr;
 }
 
 /* A model that disputes span @i may still fill in an empty edit for it, or for the other matches of

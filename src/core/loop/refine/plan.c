@@ -228,7 +228,7 @@ static int flag_order(const void *a, const void *b)
 static void merge_flags(struct refinement *refinement, const struct flagged *flag, int n)
 {
 	const struct draft *draft = refinement->draft;
-	struct edit_span *last = NULL;
+	struct edit_span *last = nullptr;
 
 	for (int i = 0; i < n; i++) {
 		struct span span = flag[i].span;

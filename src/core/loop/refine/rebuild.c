@@ -31,7 +31,7 @@ static bool is_removed(const struct json_edit *change)
 static void apply_edits(struct arena *a, const struct refinement *refinement,
 			const struct str *edit, struct rebuild *r)
 {
-	struct str of_words[FLAGS_MAX] = {{NULL, 0}};
+	struct str of_words[FLAGS_MAX] = {{nullptr, 0}};
 
 	for (int i = 0; i < refinement->n_span; i++) {
 		const struct edit_span *span = &refinement->span[i];
@@ -96,7 +96,7 @@ static const struct json_node *skip_added(struct rebuild *r, const struct json_n
 			return next;
 		add_change(r, (struct span){r->old_end, 0}, json_node_extent(next));
 	}
-	return NULL;
+	return nullptr;
 }
 
 static void compare(struct rebuild *r, const struct json_node *old, const struct json_node *new)
@@ -124,7 +124,7 @@ static void compare(struct rebuild *r, const struct json_node *old, const struct
 		compare(r, child, next);
 		next += next->size;
 	}
-	skip_added(r, new, next, NULL);
+	skip_added(r, new, next, nullptr);
 }
 
 struct draft edits_rebuild(struct arena *a, const struct refinement *refinement,

@@ -38,7 +38,7 @@ static struct str new_edit(struct arena *a, const struct refinement *refinement,
 	struct str old = span_text(draft->text, span->range);
 
 	if (edit_span_is_value(refinement, span))
-		return edit.p && value_edit_json(a, refinement, span, edit).p ? edit : str_c(NULL);
+		return edit.p && value_edit_json(a, refinement, span, edit).p ? edit : str_c(nullptr);
 	if (refinement->whole && (draft_root(draft) || !draft->n_field)) {
 		old = draft_body(draft);
 		edit = answer_body(rewrite);
@@ -47,7 +47,7 @@ static struct str new_edit(struct arena *a, const struct refinement *refinement,
 	} else if (edit.n > 0) {
 		edit = edit_fit(a, draft, span, edit);
 	}
-	return edit.p && !changes_nothing(a, old, edit) ? edit : str_c(NULL);
+	return edit.p && !changes_nothing(a, old, edit) ? edit : str_c(nullptr);
 }
 
 /* Sets edit[i] to the text for span i: a new edit, else the one that an earlier response gave it,
@@ -135,7 +135,7 @@ const struct check_result *refinement_broken_check(const struct draft *before,
 		if (check_is_hard(&after->result[i]) && after->result[i].status == CHECK_FAILED &&
 		    before->result[i].status != CHECK_FAILED)
 			return &after->result[i];
-	return NULL;
+	return nullptr;
 }
 
 /* The largest share of part @i that a failed length check asks to cut. */
@@ -298,7 +298,7 @@ static struct draft *restore_edits(struct arena *a, struct refinement *refinemen
 				edit[i] = stored->edit[k].text;
 	}
 	if (count_new(refinement, edit) == 0)
-		return NULL;
+		return nullptr;
 	*next = with_edits(a, refinement, edit);
 	next->calculations = stored->calculations;
 	next->calculations.proofs = refinement->draft->calculations.proofs;

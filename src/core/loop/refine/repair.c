@@ -131,7 +131,7 @@ struct defects repair_apply(const struct history *history, struct refinement *re
 		return defects;
 	/* Spans that stay open need no repeated call, because the checks find them again. */
 	if (is_closer(repair, out->n_edits) || lacks_only_proof(repair->draft, repair->result)) {
-		out->rejected = str_c(NULL);
+		out->rejected = str_c(nullptr);
 		return (struct defects){0};
 	}
 

@@ -9,7 +9,7 @@
 #include "base/text/text.h"
 #include "core/check/schema.h"
 
-static const struct str NO_CHANGE = {NULL, 0};
+static const struct str NO_CHANGE = {nullptr, 0};
 
 /* Returns NULL if @text is not JSON. */
 static const struct json_node *parsed(struct arena *a, struct str text)
@@ -17,7 +17,7 @@ static const struct json_node *parsed(struct arena *a, struct str text)
 	struct json_tree tree;
 	struct err err;
 
-	return json_tree_read(a, text, &tree, &err) ? tree.root : NULL;
+	return json_tree_read(a, text, &tree, &err) ? tree.root : nullptr;
 }
 
 static bool allows_kind(const struct schema *schema, enum json_kind kind)
@@ -56,9 +56,9 @@ struct str value_emptied(const struct refinement *refinement, const struct json_
 	const struct json_node *root = draft_root(refinement->draft);
 	const struct value_schema *own = &refinement->described[node - root];
 	const struct schema *object =
-		node->key.p ? refinement->described[node->parent - root].fitting : NULL;
+		node->key.p ? refinement->described[node->parent - root].fitting : nullptr;
 	const struct schema_member *member =
-		object ? str_row(node->key, object->member, object->n_member) : NULL;
+		object ? str_row(node->key, object->member, object->n_member) : nullptr;
 
 	if (node->parent && !member)
 		return STR_OF("");
@@ -87,14 +87,14 @@ static bool is_repeated(const struct json_node *container, const struct json_nod
 static const struct json_node *new_items(struct arena *a, const struct schema *list,
 					 struct str edit)
 {
-	const struct schema *item = list ? list->item : NULL;
+	const struct schema *item = list ? list->item : nullptr;
 	const struct json_node *all = parsed(a, edit);
 
 	if (all && all->kind == JSON_ARRAY &&
 	    (all->n_child == 0 || fitness(item, all + 1) >= fitness(item, all)))
 		return all;
 	if (!all && str_starts(edit, "[")) /* broken JSON must not become an item */
-		return NULL;
+		return nullptr;
 	return parsed(a, arena_printf(a, "[%s]", value_of(a, item, edit, false)->json.p));
 }
 
@@ -122,7 +122,7 @@ const struct json_node *edit_span_node(const struct refinement *refinement,
 {
 	return draft_root(refinement->draft) && !refinement->whole
 		       ? refinement->draft->field[span->flag->part].node
-		       : NULL;
+		       : nullptr;
 }
 
 bool edit_span_adds(const struct refinement *refinement, const struct edit_span *span)

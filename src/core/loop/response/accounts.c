@@ -15,7 +15,7 @@ enum { SEARCHED_BYTES_MAX = 1000 }; /* of a plain issue, for the figure that it 
 static bool read_account(struct arena *a, const struct json *item, struct account *account, int n,
 			 struct err *err)
 {
-	static const char *const keys[] = {"figure", "derivation", "supported", NULL};
+	static const char *const keys[] = {"figure", "derivation", "supported", nullptr};
 	struct str derivation;
 	int64_t no;
 
@@ -87,7 +87,7 @@ static struct issue *find_listed(struct issue *listed, int n, struct str draft, 
 						 span_text(draft, use)))
 			return issue;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* One refinement changes at most FLAGS_MAX spans, so further uses wait for the next. */
@@ -154,7 +154,7 @@ bool accounts_restore(struct arena *a, const struct draft *draft, struct str jso
 {
 	const int n = draft->figures.n_derived;
 	struct account *account = arena_array(a, struct account, n);
-	struct json *array = NULL;
+	struct json *array = nullptr;
 	struct err err;
 	bool is_valid = n == 0 || (json.p && json_read(json, &array, &err) == JSON_OK);
 

@@ -17,7 +17,7 @@
 
 #define ONLY_PLACEHOLDER "is only the placeholder \"" FORMAT_PLACEHOLDER "\""
 
-static const struct str NO_TEXT = {NULL, 0};
+static const struct str NO_TEXT = {nullptr, 0};
 
 struct parser {
 	const struct history *history;
@@ -77,7 +77,7 @@ static struct str strip(struct str text, struct str open, struct str close)
 /* Removes a Markdown fence around prose. A block of code keeps its fence. */
 static struct str without_backticks(struct str text)
 {
-	static const char *const prose[] = {"```", "```markdown", "```md", "```text", NULL};
+	static const char *const prose[] = {"```", "```markdown", "```md", "```text", nullptr};
 	const struct str close = STR("\n```");
 	struct str rest = text, first_line;
 
@@ -146,7 +146,7 @@ static struct str unwrapped(struct parser r, const char *nonce, struct str text)
 	if (!str_has(text, nonce))
 		return text;
 	r.nonce = nonce;
-	r.why = NULL;
+	r.why = nullptr;
 	const struct str delimited = between_delimiters(&r, text);
 	text = delimited.p ? delimited : without_backticks(text);
 	if (str_has(text, r.call->nonce.text) && prompt_has_input(r.history, r.call, text))
@@ -264,7 +264,7 @@ static struct calculations read_calculations(struct parser r, const struct json 
 		return (struct calculations){0};
 	r.name = format_calculations_name(r.history->profile);
 	r.is_edit = true;
-	r.why = NULL;
+	r.why = nullptr;
 
 	const struct json *list = json_get(object, r.name.p);
 
@@ -297,7 +297,7 @@ static int64_t delimited_confidence(struct parser r, struct str response)
 	struct err err;
 
 	r.name = STR_OF("confidence");
-	r.why = NULL;
+	r.why = nullptr;
 	const struct str text = between_delimiters(&r, response);
 	if (!text.n || json_read_untrusted(text, &number, &err) != JSON_OK)
 		return -1;
@@ -318,7 +318,7 @@ static struct json *object_of(const struct parser *r, struct str response)
 	if (!(is_typed ? unwrap_exact_object : unwrap_object)(response, &object, &text, &shape,
 							      &err)) {
 		reject(r, &err);
-		return NULL;
+		return nullptr;
 	}
 	if (format_has_nonce(object, &r->call->nonce, &err))
 		return object;
@@ -327,7 +327,7 @@ static struct json *object_of(const struct parser *r, struct str response)
 	else
 		reject_member(r, object, "nonce", "a string");
 	json_free(object);
-	return NULL;
+	return nullptr;
 }
 
 static bool has_answer(const struct parser *r, struct str response)
@@ -406,7 +406,7 @@ static struct checked output_of(struct arena *a, const struct history *h, const 
 
 	answer_join(a, h->profile, part, &text);
 	text = output_render(a, h->profile, h->job, &text);
-	const struct markdown_parts markdown = output_markdown_parts(a, h->profile, &text, NULL);
+	const struct markdown_parts markdown = output_markdown_parts(a, h->profile, &text, nullptr);
 	const struct str shown = view_of(a, text.text, markdown, VIEW_VISIBLE).text;
 
 	return (struct checked){
@@ -467,7 +467,7 @@ static void drop_lines(const struct history *history, const struct call *call,
 {
 	int n;
 	const struct str *field = profile_parts(history->profile, &n);
-	struct str replaced[FIELDS_MAX] = {{NULL, 0}};
+	struct str replaced[FIELDS_MAX] = {{nullptr, 0}};
 
 	for (int i = 0; call->role == ROLE_REFINER && i < n; i++) {
 		const struct draft *old = &history->draft[call->draft_no];
@@ -496,7 +496,7 @@ static void drop_lines(const struct history *history, const struct call *call,
 static bool read_text(struct parser r, const struct json *object, struct str body,
 		      struct str shortened, struct answer *out)
 {
-	struct str text[FIELDS_MAX] = {{NULL, 0}};
+	struct str text[FIELDS_MAX] = {{nullptr, 0}};
 
 	if (!read_parts(r, object, body, shortened, text))
 		return false;
@@ -519,7 +519,7 @@ static bool read_typed(struct parser r, const struct json *object, struct str bo
 	if (object && !value)
 		return reject_member(&r, object, FORMAT_OUTPUT, "a value");
 	if (!object) {
-		json = find_part(&r, NULL, body, &rest);
+		json = find_part(&r, nullptr, body, &rest);
 		if (!json.p)
 			return false;
 		json = strip(json, arena_printf(r.a, "<<<%s", r.nonce),
@@ -568,7 +568,7 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 
 	*why = (struct rejection){0};
 
-	struct json *object = uses_delimiters ? NULL : object_of(&r, response);
+	struct json *object = uses_delimiters ? nullptr : object_of(&r, response);
 
 	if (uses_delimiters ? !has_answer(&r, response) : !object)
 		return false;
@@ -601,7 +601,7 @@ static bool says_nothing(struct arena *a, struct str text)
 					    "noreason",	  "notneeded", "nothing",
 					    "empty",	  "undefined", "なし",
 					    "無し",	  "特になし",  "該当なし",
-					    "ありません", "不要",      NULL};
+					    "ありません", "不要",      nullptr};
 	const struct str folded = text_fold(a, text);
 	struct buf letters = BUF(SIZE_MAX / 2);
 
@@ -759,7 +759,7 @@ struct json *answer_read_objections(const struct history *history, const struct 
 	enum shape shape;
 	struct err err;
 
-	return text.n && unwrap_object(text, &object, &text, &shape, &err) ? object : NULL;
+	return text.n && unwrap_object(text, &object, &text, &shape, &err) ? object : nullptr;
 }
 
 bool answer_read_edits(const struct history *history, const struct call *call, struct str response,
@@ -782,7 +782,7 @@ bool answer_read_edits(const struct history *history, const struct call *call, s
 		if (!has_answer(&r, response))
 			return false;
 		response = reasoning_cut(response);
-		*calculations = read_calculations(r, NULL, response);
+		*calculations = read_calculations(r, nullptr, response);
 		has_format =
 			calculations->n > 0 || delimited_objections(history, call, response).n > 0;
 	} else {

@@ -60,11 +60,11 @@ static size_t next_candidate(struct str s, size_t at)
 static const struct block *block_at(struct str s, size_t at)
 {
 	if (!MAY_BEGIN((signed char)s.p[at]))
-		return NULL;
+		return nullptr;
 	for (int i = 0; i < N_BLOCKS; i++)
 		if (has_tag_at(s, at, blocks[i].begin))
 			return &blocks[i];
-	return NULL;
+	return nullptr;
 }
 
 bool reasoning_skip(struct str s, size_t *at)

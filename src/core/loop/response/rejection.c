@@ -34,7 +34,7 @@ struct rejection rejection_of_code(struct arena *a, struct str code)
 {
 	const struct general_reason *general = str_row(code, reasons, ARRAY_LEN(reasons));
 	struct rejection rejection = {.code = code};
-	struct str kind = {NULL, 0}, name = code;
+	struct str kind = {nullptr, 0}, name = code;
 
 	(void)str_part(&name, ":", &kind);
 	if (general)

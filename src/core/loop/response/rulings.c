@@ -10,7 +10,7 @@
 static bool read_ruling(struct arena *a, const struct json *item, struct passage_list asked,
 			struct ruling *ruling, struct err *err)
 {
-	static const char *const keys[] = {"passage", "reason", "can_stand", NULL};
+	static const char *const keys[] = {"passage", "reason", "can_stand", nullptr};
 	struct str reason;
 	bool can_stand;
 	int64_t no;

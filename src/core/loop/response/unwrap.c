@@ -17,7 +17,7 @@ enum { FENCE_MARKS_MIN = 3 };
 #define FINAL_CHANNEL "<|start|>assistant<|channel|>final<|message|>"
 
 #define X(name) #name,
-const char *const shape_names[] = {SHAPES(X) NULL};
+const char *const shape_names[] = {SHAPES(X) nullptr};
 #undef X
 
 /* Whether the surrounding text places the object inside an array, quotes or another object. */
@@ -91,7 +91,7 @@ static bool find_object(struct str response, bool is_exact, struct json **object
 		struct str rest = str_sub(response, at, response.n);
 		if ((is_exact ? json_read_first_exact : json_read_first)(rest, object, &text->n,
 									 err) != JSON_OK) {
-			*object = NULL;
+			*object = nullptr;
 			err_at(err, "not a valid JSON object, from byte %zu on: ", at);
 			return false;
 		}
@@ -122,14 +122,14 @@ static bool unwrap(struct str response, bool is_exact, struct json **object, str
 {
 	bool has_reasoning;
 
-	*object = NULL;
+	*object = nullptr;
 	if (!unwrap_is_text(response, err))
 		return false;
 	*text = str_trim(response);
 	*shape = SHAPE_whole;
 	if (str_starts(*text, "{") && json_read_untrusted(*text, object, err) == JSON_OK)
 		return true;
-	*object = NULL;
+	*object = nullptr;
 	if (!find_object(response, is_exact, object, text, &has_reasoning, err)) {
 		json_free(*object);
 		if (str_starts(str_trim(response), "\"{"))
@@ -180,7 +180,7 @@ static struct str trim_start(struct str text)
 static struct str without_fence(struct str text)
 {
 	static const char *const labels[] = {"jsonc", "json5", "json", "plaintext",
-					     "text",  "txt",   NULL};
+					     "text",  "txt",   nullptr};
 	size_t at = 0, end = text.n;
 
 	while (at < end && text_is_among(text.p[at], "`~"))

@@ -7,7 +7,7 @@
 #include "core/job/output.h"
 
 const char *const early_kinds[] = {"draft",   "edits.1", "edits.2", "edits.3", "edits.4", "edits.5",
-				   "edits.6", "edits.7", "edits.8", "edits.9", NULL};
+				   "edits.6", "edits.7", "edits.8", "edits.9", nullptr};
 static_assert(LOOP_DRAFTS == 10, "one early kind for each draft");
 
 bool event_is_early(struct str kind)
@@ -52,7 +52,7 @@ static void put_value_edits(struct json_out *o, const struct json_node *old,
 	const struct str to = is_string ? str_sub(new->text, head, new->text.n) : new->json;
 	const size_t tail = is_string ? str_common_tail(from, to) : 0;
 
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_str(o, "field", old->parent ? old->path : STR_OF(""));
 	json_put_int(o, "at", (int64_t)head);
 	json_put_int(o, "length", (int64_t)(from.n - tail));
@@ -71,7 +71,7 @@ static void put_edits(struct json_out *o, const struct draft *before, const stru
 	for (const struct change *c = after->change; c < after->change + after->n_change; c++) {
 		while (c->before.at > span_end(draft_part(before, part)))
 			part++;
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		if (before->n_field)
 			json_put_str(o, "field", before->field[part].name);
 		json_put_int(o, "at", c->before.at - draft_part(before, part).at);
@@ -121,12 +121,12 @@ static const struct draft *early_draft(const struct history *history, const stru
 {
 	if (history->profile->events != EVENTS_DRAFTS || history->job->round ||
 	    history->job->is_held || history_referral(history).p)
-		return NULL;
+		return nullptr;
 	if (out->choice)
 		return &history->draft[out->choice->draft_no];
 	if (out->draft && out->draft->origin == ORIGIN_generated &&
 	    history->profile->candidates > 1)
-		return NULL;
+		return nullptr;
 	return out->draft;
 }
 

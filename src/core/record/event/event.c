@@ -19,7 +19,7 @@ const struct draft *ending_draft(const struct ending *ending)
 {
 	const int64_t no = ending->outcome->draft_no;
 
-	return no == ROW_NULL ? NULL : &ending->history->draft[no];
+	return no == ROW_NULL ? nullptr : &ending->history->draft[no];
 }
 
 /* ---- members ---- */
@@ -178,7 +178,7 @@ static void write_payload(struct arena *a, const struct event *event, const stru
 	struct json_out o = {.buf = out};
 
 	buf_clear(out);
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	event_put_uuid(&o, "event_id", row->event_id);
 	/* The number in "edits.2" only keeps the outbox rows of a job distinct. */
 	json_put_str(&o, "kind", str_sub(row->kind, 0, strcspn(event->kind, ".")));

@@ -56,7 +56,7 @@ static void put_result(struct json_out *o, const struct ending *ending)
 static void put_last_error(struct json_out *o, const struct ending *ending, bool with_content)
 {
 	static const char *const explained[] = {"request_failed", "request_too_large", "budget",
-						"timeout",	  "expired",	       NULL};
+						"timeout",	  "expired",	       nullptr};
 	const struct call_error *error = &ending->last_error;
 
 	if (!error->class.p || str_among(ending->outcome->stop_reason, explained) < 0)

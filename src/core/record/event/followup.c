@@ -71,7 +71,7 @@ static void put_reviewed(struct arena *a, struct json_out *o, const void *source
 		event_put_format(o, ending->output->format);
 	if (with_content)
 		put_content(a, o, ending->job,
-			    ending->output && !ending->job->held ? &ending->output->text : NULL,
+			    ending->output && !ending->job->held ? &ending->output->text : nullptr,
 			    ending->output && ending->output->is_emailed);
 	event_put_time(o, "at", ending->at_ms);
 }
@@ -124,12 +124,12 @@ static void put_change(struct arena *a, struct json_out *o, const void *source, 
 	else
 		event_put_format(o, change->format);
 	if (json_read(change->people, &people, &unused) == JSON_OK) {
-		json_put_members(o, people, (const char *const[]){NULL});
+		json_put_members(o, people, (const char *const[]){nullptr});
 		json_free(people);
 	}
 	json_put_str(o, "chain_head", arena_hex(a, change->output_hash, SHA_BYTES));
 	if (with_content)
-		put_content(a, o, job, change->is_withdrawal ? NULL : &change->text,
+		put_content(a, o, job, change->is_withdrawal ? nullptr : &change->text,
 			    change->is_emailed);
 	event_put_time(o, "at", change->at_ms);
 }

@@ -41,7 +41,7 @@ struct inherited inherited_read(const struct ending *ending)
 
 	if (!has_earlier_text || !in.draft ||
 	    !str_eq(draft_body(in.draft), draft_body(&history->draft[0])) ||
-	    was_read_again(&in, str_c(NULL)))
+	    was_read_again(&in, str_c(nullptr)))
 		return in;
 	in.json = json_or_null(ending->inherited_issues);
 	in.n_objection = (int)json_size(json_get(in.json, "objections"));
@@ -81,11 +81,11 @@ static void put_objections(struct json_out *o, const struct inherited *in, const
 		const struct json *objection = json_item(list, i);
 		struct span place = place_of(in, objection, "text");
 
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		if (place.n)
 			place = event_put_field(o, in->draft, place);
 		json_put_members(o, objection,
-				 (const char *const[]){"draft_no", "at", "length", NULL});
+				 (const char *const[]){"draft_no", "at", "length", nullptr});
 		json_put_int(o, "draft_no", in->draft->no);
 		json_put_int(o, "at", place.at);
 		json_put_int(o, "length", place.n);
@@ -107,8 +107,8 @@ static void put_issue(struct json_out *o, const struct inherited *in, const stru
 	json_get_bool(issue, "anchored", &is_anchored);
 	if (json_get_str(issue, "snippet", &snippet) && str_find(in->draft->text, snippet, 0) < 0)
 		is_anchored = false;
-	json_open(o, NULL, '{');
-	json_put_members(o, issue, (const char *const[]){"anchored", "at", "objections", NULL});
+	json_open(o, nullptr, '{');
+	json_put_members(o, issue, (const char *const[]){"anchored", "at", "objections", nullptr});
 	if (is_anchored && (place.at || place.n))
 		event_put_field(o, in->draft, place);
 	json_put_bool(o, "anchored", is_anchored);
@@ -131,9 +131,9 @@ void inherited_put_critiques(struct json_out *o, const struct inherited *in, enu
 
 		if (!still_stands(in, critique, reader))
 			continue;
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_int(o, "draft_no", in->draft->no);
-		json_put_members(o, critique, (const char *const[]){"issues", NULL});
+		json_put_members(o, critique, (const char *const[]){"issues", nullptr});
 		json_open(o, "issues", '[');
 		for (size_t k = 0; k < json_size(issues); k++)
 			put_issue(o, in, json_item(issues, k));

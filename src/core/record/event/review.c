@@ -19,7 +19,7 @@ static void put_given_issues(struct json_out *o, const struct job *job)
 {
 	json_open(o, "issues", '[');
 	for (int i = 0; i < job->n_issue; i++) {
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_optional(o, "field", job->issue[i].field);
 		json_put_str(o, "snippet", job->issue[i].snippet);
 		json_put_str(o, "suggestion", job->issue[i].suggestion);
@@ -32,7 +32,7 @@ static void put_sources(struct json_out *o, const struct job_spec *spec, bool om
 {
 	json_open(o, "sources", '[');
 	for (int i = 0; i < spec->n_source; i++) {
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_str(o, "id", spec->sources[i].id);
 		json_put_optional(o, "title", spec->sources[i].title);
 		json_put_str(o, "text", omits_text ? STR_OF("") : spec->sources[i].text);
@@ -55,10 +55,10 @@ static void put_request(struct json_out *o, const struct job *job, const struct 
 
 	json_open(o, "constraints", '[');
 	for (int i = 0; i < profile->n_constraint; i++)
-		json_put_optional(o, NULL,
+		json_put_optional(o, nullptr,
 				  localized_text(&profile->constraint[i], job->spec.locale));
 	for (int i = 0; i < job->spec.n_constraint; i++)
-		json_put_str(o, NULL, job->spec.constraint[i]);
+		json_put_str(o, nullptr, job->spec.constraint[i]);
 	json_close(o, ']');
 
 	if (job->n_issue)
@@ -75,11 +75,11 @@ static void put_figures(struct json_out *o, const struct history *history, const
 	for (int i = 0; i < d->figures.n; i++) {
 		const int no = d->figures.figure[i].no;
 		const struct account *account =
-			no && no <= critique->n_account ? &critique->account[no - 1] : NULL;
+			no && no <= critique->n_account ? &critique->account[no - 1] : nullptr;
 		struct draft_figure figure = d->figures.figure[i];
 		const int64_t at = figure.span.at;
 
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		figure.span = event_put_field(o, d, figure.span);
 		figure_put(o, &figure, str_sub(d->text, (size_t)(at - figure.span.at), d->text.n));
 		json_put_str(o, "origin", str_c(figure_origin(&d->figures, i, account)));
@@ -103,7 +103,7 @@ static void put_failed_paths(struct json_out *o, const struct draft *d,
 			fields_place(draft_root(d), result->n_span ? result->span[i] : whole).field;
 
 		if (path.p && !(last.p && str_eq(path, last)))
-			json_put_str(o, NULL, path);
+			json_put_str(o, nullptr, path);
 		last = path;
 	}
 	json_close(o, ']');
@@ -115,7 +115,7 @@ static void put_drafts(struct json_out *o, const struct history *history, bool w
 	for (int i = 0; i < history->n_draft; i++) {
 		const struct draft *d = &history->draft[i];
 
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_int(o, "draft_no", d->no);
 		json_put_str(o, "origin", str_c(origin_names[d->origin]));
 		if (d->from >= 0)
@@ -127,7 +127,7 @@ static void put_drafts(struct json_out *o, const struct history *history, bool w
 		event_put_optional_int(o, "score", d->score);
 		json_open(o, "checks", '[');
 		for (int j = 0; j < d->n_result; j++) {
-			json_open(o, NULL, '{');
+			json_open(o, nullptr, '{');
 			check_put(&d->result[j], with_content, o);
 			if (with_content)
 				put_failed_paths(o, d, &d->result[j]);
@@ -149,7 +149,7 @@ static void put_objection(struct json_out *o, const struct history *history,
 	placed.draft_no = draft_no;
 	placed.span = objection_place(objection, draft_no);
 	placed.text = span_text(history->draft[draft_no].text, placed.span);
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	placed.span = event_put_field(o, &history->draft[draft_no], placed.span);
 	objection_put(o, &placed);
 	if (ruling) {
@@ -180,7 +180,7 @@ static void put_objections(struct json_out *o, const struct history *history,
 static void put_issue(struct json_out *o, const struct history *history, const struct critique *c,
 		      const struct issue *issue)
 {
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_str(o, "category", issue->category);
 	json_put_int(o, "severity", issue->severity);
 	event_put_field(o, &history->draft[c->draft_no], (struct span){issue->at, issue->n});
@@ -203,7 +203,7 @@ static void put_issue(struct json_out *o, const struct history *history, const s
 static void put_critique(struct json_out *o, const struct history *history,
 			 const struct critique *c, bool with_content)
 {
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_optional(o, "tool", c->tool);
 	json_put_int(o, "draft_no", c->draft_no);
 	json_put_bool(o, "valid", c->valid);
@@ -249,7 +249,7 @@ static void put_comparisons(struct json_out *o, const struct history *history, b
 	for (int i = 0; i < history->n_comparison; i++) {
 		const struct comparison *c = &history->comparison[i];
 
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_int(o, "first_draft_no", c->first_no);
 		json_put_str(o, "better", str_c(better_names[c->better]));
 		json_put_optional(o, "invalid_reason", c->invalid_reason);
@@ -278,7 +278,7 @@ static void put_diff(struct json_out *o, const struct history *history, const st
 
 	json_open(o, "diff", '[');
 	for (int i = 0; i < n; i++) {
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		json_put_str(o, "op", str_c(op[run[i].kind]));
 		json_put_str(o, "text", run[i].text);
 		json_close(o, '}');

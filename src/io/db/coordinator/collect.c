@@ -20,7 +20,7 @@ static void release(struct coordinator *f, bool may_be_more)
 /* Every operation but the poll begins with the fence, which has result 0. */
 static const struct pg_rows *result_of(const struct op *op)
 {
-	return op->n_answer > 1 ? op->rows[1] : NULL;
+	return op->n_answer > 1 ? op->rows[1] : nullptr;
 }
 
 /* clang-format off */
@@ -43,7 +43,7 @@ static const char claim_sql[] =
 
 static void on_claimed(struct coordinator *f, struct op *op)
 {
-	static const char *const states[] = {"gathered", "creating", "running", "collected", NULL};
+	static const char *const states[] = {"gathered", "creating", "running", "collected", nullptr};
 	enum {
 		NO,
 		CLAIM_NO,
@@ -147,7 +147,7 @@ static void on_changed(struct coordinator *f, struct op *op)
 	if (rows && pg_bool(rows, 0, 0))
 		f->collect.events->proceed(f->collect.owner, 0);
 	else
-		release(f, rows != NULL);
+		release(f, rows != nullptr);
 }
 
 /* clang-format off */

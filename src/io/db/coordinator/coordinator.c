@@ -140,7 +140,7 @@ struct coordinator *coordinator_open(struct reactor *reactor,
 	f->conninfo = mem_must(strdup(config->conninfo));
 	runner_init(&f->heartbeat, f, "heartbeat", coordinator_heartbeat_lost);
 	runner_init(&f->control, f, "control", coordinator_find_lost_rows_soon);
-	runner_init(&f->reviews, f, "reviews", NULL);
+	runner_init(&f->reviews, f, "reviews", nullptr);
 	f->tick = timer_new(reactor, on_tick, f);
 	timer_start(f->tick, beat_ms, beat_ms);
 

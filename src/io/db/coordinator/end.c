@@ -139,7 +139,7 @@ static void end_leave(void *owner)
 	struct coordinator *f = owner;
 	reactor_fn *fn = f->left;
 	timer_stop(f->leave_limit);
-	f->left = NULL;
+	f->left = nullptr;
 	if (fn)
 		fn(f->left_owner);
 }

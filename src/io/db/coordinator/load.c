@@ -75,7 +75,7 @@ enum {
 /* The result of statement @i, or NULL if the operation has left that out. */
 static const struct pg_rows *answer(const struct op *op, int i)
 {
-	return i < op->n_answer ? op->rows[i] : NULL;
+	return i < op->n_answer ? op->rows[i] : nullptr;
 }
 
 /* Reads all rows of statement @i into an array in @a. */
@@ -126,7 +126,7 @@ static const struct batch_call *read_batch_call(struct arena *a, const struct pg
 	};
 
 	if (!pg_n(rows))
-		return NULL;
+		return nullptr;
 	struct batch_call *call = arena_alloc(a, sizeof(*call));
 	*call = (struct batch_call){.step_no = pg_int(rows, 0, STEP),
 				    .attempt_no = pg_int(rows, 0, ATTEMPT),
@@ -282,7 +282,7 @@ static const struct op_kind load_job = {
 			[JOB_CRITIQUES] = {"coordinator_critiques", critiques_sql, &critique_table},
 			[JOB_ISSUES] = {"coordinator_issues", issues_sql, &issue_table},
 			[JOB_EARLY_EVENTS] = {"coordinator_early", early_sql, &outbox_table},
-			[JOB_BATCH_CALL] = {"coordinator_batch_call", batch_call_sql, NULL},
+			[JOB_BATCH_CALL] = {"coordinator_batch_call", batch_call_sql, nullptr},
 		},
 	.finish = job_finish,
 };
@@ -365,7 +365,7 @@ enum { EVENT, EVENT_DEAD_LETTER, EVENT_EARLY_EVENTS };
 static void event_finish(struct coordinator *f, struct op *op)
 {
 	struct outbox_row *event = read_rows(op->arena, op, EVENT, &outbox_table, sizeof *event);
-	struct dead_letter_row *dead_letter = NULL;
+	struct dead_letter_row *dead_letter = nullptr;
 
 	send_early(f, op, EVENT_EARLY_EVENTS);
 	if (pg_n(op->rows[EVENT]) && !f->leaving) {

@@ -100,7 +100,7 @@ static void on_rolled_back(struct coordinator *f, struct op *op)
 {
 	log_warn_if_new(&op->runner->warnings, "outputs_error",
 			L_STR("sqlstate", op->error->sqlstate), L_STR("message", op->error->text));
-	f->output_work.events->settled(f->output_work.owner, NULL, 0, false);
+	f->output_work.events->settled(f->output_work.owner, nullptr, 0, false);
 }
 
 static const struct op_kind claim = {
@@ -116,7 +116,7 @@ static void on_polled(struct coordinator *f, struct op *op)
 	if (pg_n(op->rows[0]))
 		runner_add(op->runner, op_new(&claim, f->worker_id, CLAIM_MAX));
 	else
-		f->output_work.events->settled(f->output_work.owner, NULL, 0, false);
+		f->output_work.events->settled(f->output_work.owner, nullptr, 0, false);
 }
 
 /* Unlike a claim, it writes nothing. */

@@ -70,7 +70,7 @@ static struct review *read_review(struct coordinator *f, const struct op *op, in
 	r->excerpts = arena_str(a, pg_text(job, 0, after_job + EXCERPTS));
 	r->ending = (struct review_ending){
 		.job = &r->job,
-		.outcome_head = stored_head.n == SHA_BYTES ? (const uint8_t *)stored_head.p : NULL,
+		.outcome_head = stored_head.n == SHA_BYTES ? (const uint8_t *)stored_head.p : nullptr,
 		.closed_reason = arena_str(a, pg_text(job, 0, after_job + CLOSED_REASON)),
 		.at_ms = clock_unix_ms()};
 	if (!pg_n(decision))
@@ -204,7 +204,7 @@ static void on_polled(struct coordinator *f, struct op *op)
 
 	w->n_locked = 0;
 	if (!pg_n(op->rows[0])) {
-		w->events->settled(w->owner, NULL, 0, false);
+		w->events->settled(w->owner, nullptr, 0, false);
 		return;
 	}
 	struct op *next = op_new(&claim, f->worker_id, w->n_single_claims ? 1 : CLAIM_MAX);

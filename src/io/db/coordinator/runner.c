@@ -60,7 +60,7 @@ void op_rows_of(struct op *op, const struct table *table, const void *array, siz
 void op_send_with(struct op *op, const struct op_statement *s, const struct pg_param *param, int n)
 {
 	struct buf sql = BUF(SQL_BYTES_MAX);
-	const char *at = s->table ? strchr(s->sql, '@') : NULL;
+	const char *at = s->table ? strchr(s->sql, '@') : nullptr;
 	if (at) {
 		buf_put(&sql, s->sql, (size_t)(at - s->sql));
 		row_columns(&sql, s->table);
@@ -87,7 +87,7 @@ static void drop_answers(struct op *op)
 {
 	for (int i = 0; i < op->n_answer; i++) {
 		pg_rows_free(op->rows[i]);
-		op->rows[i] = NULL;
+		op->rows[i] = nullptr;
 	}
 	op->n_answer = 0;
 }
@@ -101,16 +101,16 @@ void op_then(struct op *op, op_fn *next)
 
 void op_commit(struct op *op, op_fn *next)
 {
-	pg_send(op->runner->pg, NULL, "commit", NULL, 0);
+	pg_send(op->runner->pg, nullptr, "commit", nullptr, 0);
 	op_then(op, next);
 }
 
 static void start(struct op *op)
 {
 	op->sent_mono_ms = clock_mono_ms();
-	op->error = NULL;
+	op->error = nullptr;
 	if (op->kind->rolled_back)
-		pg_send(op->runner->pg, NULL, "begin isolation level read committed", NULL, 0);
+		pg_send(op->runner->pg, nullptr, "begin isolation level read committed", nullptr, 0);
 	for (const struct op_statement *s = op->kind->statement; s->name; s++)
 		op_send_with(op, s, op->param, op->n_param);
 	op_then(op, op->kind->finish);
@@ -119,7 +119,7 @@ static void start(struct op *op)
 static void roll_back(struct op *op, const struct pg_error *error)
 {
 	op->error = memcpy(arena_alloc(op->arena, sizeof(*error)), error, sizeof(*error));
-	pg_send(op->runner->pg, NULL, "rollback", NULL, 0);
+	pg_send(op->runner->pg, nullptr, "rollback", nullptr, 0);
 	op_then(op, op->kind->rolled_back);
 }
 
@@ -197,7 +197,7 @@ static void on_synced(void *owner, const struct pg_error *error)
 		}
 	}
 	op_fn *next = op->next;
-	op->next = NULL;
+	op->next = nullptr;
 	if (next)
 		next(r->coordinator, op);
 	if (op->next)
@@ -271,7 +271,7 @@ void runner_init(struct runner *r, struct coordinator *f, const char *name,
 void runner_release(struct runner *r)
 {
 	pg_free(r->pg);
-	r->pg = NULL;
+	r->pg = nullptr;
 	while (!STAILQ_EMPTY(&r->queue))
 		free_first(r);
 }

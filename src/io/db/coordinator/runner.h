@@ -93,7 +93,7 @@ void op_rows_of(struct op *, const struct table *, const void *array, size_t row
 		     sizeof((struct pg_param[]){__VA_ARGS__}) / sizeof(struct pg_param))
 /* The same for a statement that is used in one place. */
 #define OP_SEND(op, name, sql, ...)                                                                \
-	op_send(op, (&(struct op_statement){name, sql, NULL}), __VA_ARGS__)
+	op_send(op, (&(struct op_statement){name, sql, nullptr}), __VA_ARGS__)
 #define OP_INT(value) pg_param_int8((uint8_t[8]){0}, value)
 void op_send_with(struct op *, const struct op_statement *, const struct pg_param *, int n);
 /* Adds a statement that inserts an array of @n of the table's structs. */

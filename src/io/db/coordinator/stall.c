@@ -32,7 +32,7 @@ static void ask_finish(struct coordinator *f, struct op *op)
 {
 	struct stall *s = &f->stall;
 	const struct pg_rows *rows = op->rows[0];
-	const struct str wait_event = pg_n(rows) ? pg_text(rows, 0, WAIT_EVENT) : str_c(NULL);
+	const struct str wait_event = pg_n(rows) ? pg_text(rows, 0, WAIT_EVENT) : str_c(nullptr);
 	const int64_t pid = pg_n(rows) ? pg_int(rows, 0, PID) : ROW_NULL;
 
 	if (pid != ROW_NULL && pid != s->blocker_pid) {

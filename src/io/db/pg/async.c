@@ -50,11 +50,11 @@ static void on_watch(void *owner, int events);
 static void disconnect(struct pg *pg)
 {
 	dial_cancel(pg->dial);
-	pg->dial = NULL;
+	pg->dial = nullptr;
 	watch_close(pg->watch);
-	pg->watch = NULL;
+	pg->watch = nullptr;
 	PQfinish(pg->conn);
-	pg->conn = NULL;
+	pg->conn = nullptr;
 	pg->first = pg->end = 0;
 	pg->n_prepared = 0;
 	pg->error = (struct pg_error){"", ""};
@@ -81,7 +81,7 @@ static void lose(struct pg *pg, const char *message)
 static void lose_later(struct pg *pg)
 {
 	watch_close(pg->watch);
-	pg->watch = NULL;
+	pg->watch = nullptr;
 	pg->state = PG_BROKEN;
 	timer_start(pg->timer, 0, 0);
 }
@@ -129,7 +129,7 @@ static void on_notice(void *owner, const PGresult *notice)
 static void on_dialed(void *owner, PGconn *conn, const char *why)
 {
 	struct pg *pg = owner;
-	pg->dial = NULL;
+	pg->dial = nullptr;
 	pg->conn = conn;
 	if (!conn || PQsetnonblocking(conn, 1) != 0 || !PQenterPipelineMode(conn)) {
 		lose(pg, conn ? PQerrorMessage(conn) : why);
@@ -217,7 +217,7 @@ static struct prepared *prepared_as(const struct pg *pg, const char *name)
 		if (strcmp(pg->prepared[i].name, name) == 0)
 			return &pg->prepared[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 static void on_prepared(struct pg *pg, const char *name, bool is_ok)
@@ -233,7 +233,7 @@ static void on_prepared(struct pg *pg, const char *name, bool is_ok)
  * is in flight, because that one may fail before the prepare. */
 static bool can_name(const struct pg *pg, const char *name)
 {
-	const struct prepared *p = name ? prepared_as(pg, name) : NULL;
+	const struct prepared *p = name ? prepared_as(pg, name) : nullptr;
 	return name && (!p || p->is_confirmed || p->transaction_no == pg->transaction_no);
 }
 
@@ -271,7 +271,7 @@ void pg_send(struct pg *pg, const char *name, const char *sql, const struct pg_p
 	else
 		is_ok = PQsendQueryParams(pg->conn, sql, n, type, value, length, binary, 0);
 	if (is_ok)
-		expect(pg, (struct expected){EXPECT_ANSWER, NULL});
+		expect(pg, (struct expected){EXPECT_ANSWER, nullptr});
 	else
 		lose_later(pg);
 }
@@ -291,7 +291,7 @@ void pg_sync(struct pg *pg)
 		return;
 	pg->transaction_no++;
 	if (PQpipelineSync(pg->conn))
-		expect(pg, (struct expected){EXPECT_SYNC, NULL});
+		expect(pg, (struct expected){EXPECT_SYNC, nullptr});
 	else
 		lose_later(pg);
 	if (pg->state == PG_UP && !flush(pg))
@@ -332,7 +332,7 @@ static bool take_result(struct pg *pg, PGresult *r)
 	if (e.what == EXPECT_SYNC) {
 		struct pg_error error = pg->error;
 		pg->error = (struct pg_error){"", ""};
-		pg->events.synced(pg->owner, error.text[0] ? &error : NULL);
+		pg->events.synced(pg->owner, error.text[0] ? &error : nullptr);
 		return false;
 	}
 	if (!is_ok)
@@ -341,7 +341,7 @@ static bool take_result(struct pg *pg, PGresult *r)
 		on_prepared(pg, e.name, is_ok);
 		return false;
 	}
-	pg->events.answer(pg->owner, is_ok ? (struct pg_rows *)(void *)r : NULL);
+	pg->events.answer(pg->owner, is_ok ? (struct pg_rows *)(void *)r : nullptr);
 	return is_ok;
 }
 

@@ -118,8 +118,8 @@ static struct target read_target(struct arena *a, const char *conninfo)
 {
 	/* libpq completes only a connection's options. This sslmode keeps it from starting. */
 	PGconn *probe =
-		PQconnectStartParams((const char *[]){"dbname", "password", "sslmode", NULL},
-				     (const char *[]){conninfo, "-", "-", NULL}, 1);
+		PQconnectStartParams((const char *[]){"dbname", "password", "sslmode", nullptr},
+				     (const char *[]){conninfo, "-", "-", nullptr}, 1);
 	PQconninfoOption *o = mem_must(PQconninfo(probe));
 	const char *attrs = value_of(a, o, "target_session_attrs").p;
 	/* NOLINTNEXTLINE(cert-err34-c): anything but a positive number selects the default. */
@@ -174,7 +174,7 @@ static void log_notice(void *owner, const PGresult *notice)
 static PGconn *connect_libpq(struct dial *d)
 {
 	const struct target *t = &d->target;
-	const bool is_worker = d->config.worker_setup != NULL;
+	const bool is_worker = d->config.worker_setup != nullptr;
 	const struct str silence = arena_printf(d->arena, "%lld", (long long)silence_ms(t));
 	/* The later value of a key wins, and libpq ignores NULL and "". */
 	const char *const option[][2] = {
@@ -191,15 +191,15 @@ static PGconn *connect_libpq(struct dial *d)
 		{"port", t->port.p},
 		{"connect_timeout", arena_printf(d->arena, "%d", t->timeout_s).p},
 		/* A command may read from a single standby, but a list stands for its primary. */
-		{"target_session_attrs", is_worker || t->n_host > 1 ? "read-write" : NULL},
+		{"target_session_attrs", is_worker || t->n_host > 1 ? "read-write" : nullptr},
 		{"target_session_attrs", t->session_attrs},
 		{"password", d->password}, /* Without one, libpq reads its password file. */
-		{"keepalives_idle", is_worker ? "2" : NULL},
-		{"keepalives_interval", is_worker ? "1" : NULL},
-		{"tcp_user_timeout", is_worker ? silence.p : NULL},
+		{"keepalives_idle", is_worker ? "2" : nullptr},
+		{"keepalives_interval", is_worker ? "1" : nullptr},
+		{"tcp_user_timeout", is_worker ? silence.p : nullptr},
 	};
 	enum { N = ARRAY_LEN(option) };
-	const char *key[N + 1] = {NULL}, *value[N + 1] = {NULL};
+	const char *key[N + 1] = {nullptr}, *value[N + 1] = {nullptr};
 
 	for (int i = 0; i < N; i++) {
 		key[i] = option[i][0];
@@ -207,7 +207,7 @@ static PGconn *connect_libpq(struct dial *d)
 	}
 	PGconn *conn = mem_must(PQconnectdbParams(key, value, 1));
 
-	PQsetNoticeReceiver(conn, log_notice, NULL);
+	PQsetNoticeReceiver(conn, log_notice, nullptr);
 	return conn;
 }
 
@@ -256,7 +256,7 @@ static bool set_up_session(struct dial *d)
 				return true;
 			is_ok = PQresultStatus(result) != PGRES_FATAL_ERROR;
 			PQclear(result);
-		} else if (ppoll(&socket, 1, &(struct timespec){timeout_s, 0}, NULL)) {
+		} else if (ppoll(&socket, 1, &(struct timespec){timeout_s, 0}, nullptr)) {
 			is_ok = PQconsumeInput(d->conn);
 		} else {
 			fail(d, arena_printf(d->arena, "host \"%s\" did not answer within %d s",
@@ -328,11 +328,11 @@ static void *run_thread(void *dial)
 			break;
 		}
 		PQfinish(d->conn);
-		d->conn = NULL;
+		d->conn = nullptr;
 	} while (t->host.n || t->hostaddr.n);
 	eventfd_write(d->done_fd, 1);
 	release(d);
-	return NULL;
+	return nullptr;
 }
 
 /* ---- on the event loop ---- */
@@ -355,7 +355,7 @@ static void finish(struct dial *d)
 	char why[PG_MESSAGE_BYTES];
 
 	conn_copy_line(why, sizeof(why), d->why.n ? d->why.p : "");
-	d->conn = NULL;
+	d->conn = nullptr;
 	dial_cancel(d);
 	fn(owner, conn, why);
 }
@@ -373,9 +373,9 @@ static int start_detached(void *(*fn)(void *), void *argument)
 
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &previous);
-	const int error_no = pthread_create(&thread, NULL, fn, argument);
+	const int error_no = pthread_create(&thread, nullptr, fn, argument);
 
-	pthread_sigmask(SIG_SETMASK, &previous, NULL);
+	pthread_sigmask(SIG_SETMASK, &previous, nullptr);
 	return error_no ? error_no : pthread_detach(thread);
 }
 
@@ -406,7 +406,7 @@ static void on_password(void *owner, enum status status, struct str output, cons
 	struct dial *d = owner;
 	size_t n = 0;
 
-	d->child = NULL;
+	d->child = nullptr;
 	while (status == ST_OK && n < output.n && output.p[n] != '\n' && output.p[n] != '\r')
 		n++;
 	if (n > 0 && !memchr(output.p, '\0', n)) {

@@ -32,8 +32,8 @@ void conn_copy_line(char *out, size_t max, const char *message)
 
 enum status pg_conninfo_check(const char *conninfo, bool may_hold_secret, struct err *err)
 {
-	PQconninfoOption *option = PQconninfoParse(conninfo, NULL);
-	const char *secret = NULL;
+	PQconninfoOption *option = PQconninfoParse(conninfo, nullptr);
+	const char *secret = nullptr;
 	if (!option)
 		return err_set(
 			err, ST_INVALID,
@@ -89,7 +89,7 @@ int pg_n(const struct pg_rows *rows)
 struct str pg_text(const struct pg_rows *rows, int row, int column)
 {
 	if (PQgetisnull(result(rows), row, column))
-		return (struct str){NULL, 0};
+		return (struct str){nullptr, 0};
 	return (struct str){PQgetvalue(result(rows), row, column),
 			    (size_t)PQgetlength(result(rows), row, column)};
 }
@@ -97,7 +97,7 @@ struct str pg_text(const struct pg_rows *rows, int row, int column)
 int64_t pg_int(const struct pg_rows *rows, int row, int column)
 {
 	struct str text = pg_text(rows, row, column);
-	return text.p ? strtoll(text.p, NULL, 10) : ROW_NULL;
+	return text.p ? strtoll(text.p, nullptr, 10) : ROW_NULL;
 }
 
 bool pg_bool(const struct pg_rows *rows, int row, int column)
@@ -136,7 +136,7 @@ static void on_dialed(void *owner, PGconn *conn, const char *why)
 static enum status connect_with(const char *conninfo, const char *application_name,
 				const char *worker_setup, struct pg **out, struct err *err)
 {
-	*out = NULL;
+	*out = nullptr;
 	if (pg_conninfo_check(conninfo, true, err) != ST_OK)
 		return ST_INVALID;
 	struct pg pg = {.reactor = reactor_new()};
@@ -154,7 +154,7 @@ static enum status connect_with(const char *conninfo, const char *application_na
 enum status pg_connect(const char *conninfo, const char *application_name, struct pg **out,
 		       struct err *err)
 {
-	return connect_with(conninfo, application_name, NULL, out, err);
+	return connect_with(conninfo, application_name, nullptr, out, err);
 }
 
 enum status pg_connect_service(const char *conninfo, const char *application_name, struct pg **out,
@@ -222,7 +222,7 @@ static PGresult *await_result(struct pg *pg, bool was_sent)
 {
 	struct pollfd socket = {.fd = PQsocket(pg->conn), .events = POLLIN};
 	const int64_t sent_mono_ms = clock_mono_ms();
-	PGresult *last = NULL, *next;
+	PGresult *last = nullptr, *next;
 
 	while (was_sent && pg->on_slow && poll(&socket, 1, SLOW_MS) == 0)
 		pg->on_slow(pg->owner, PQbackendPID(pg->conn));
@@ -264,7 +264,7 @@ static enum status check(struct pg *pg, PGresult *r, struct pg_rows **rows, stru
 	}
 	char why[PG_MESSAGE_BYTES];
 	conn_copy_line(why, sizeof why, r ? PQresultErrorMessage(r) : PQerrorMessage(pg->conn));
-	const char *field = r ? PQresultErrorField(r, PG_DIAG_SQLSTATE) : NULL;
+	const char *field = r ? PQresultErrorField(r, PG_DIAG_SQLSTATE) : nullptr;
 	if (field)
 		conn_copy_line(pg->sqlstate, sizeof pg->sqlstate, field);
 	/* Our routines write their refusals for people, who do not need the call stack. */
@@ -297,16 +297,16 @@ static enum status check(struct pg *pg, PGresult *r, struct pg_rows **rows, stru
 enum status pg_query(struct pg *pg, const char *sql, const char *const *param, int n_param,
 		     struct pg_rows **out, struct err *err)
 {
-	const bool was_sent = PQsendQueryParams(pg->conn, sql, n_param, NULL, param, NULL, NULL, 0);
+	const bool was_sent = PQsendQueryParams(pg->conn, sql, n_param, nullptr, param, nullptr, nullptr, 0);
 
 	if (out)
-		*out = NULL;
+		*out = nullptr;
 	return check(pg, await_result(pg, was_sent), out, err);
 }
 
 enum status pg_script(struct pg *pg, const char *sql, struct err *err)
 {
-	return check(pg, await_result(pg, PQsendQuery(pg->conn, sql)), NULL, err);
+	return check(pg, await_result(pg, PQsendQuery(pg->conn, sql)), nullptr, err);
 }
 
 bool pg_is_idle(const struct pg *pg)
@@ -334,7 +334,7 @@ bool pg_was_refused(const struct pg *pg)
  */
 enum status pg_refuse_shared_sessions(struct pg *pg, const char *conninfo, struct err *err)
 {
-	struct pg *client[2] = {pg, NULL};
+	struct pg *client[2] = {pg, nullptr};
 	int64_t first_pid[2] = {0, 0};
 	enum status status = pg_connect(conninfo, "draftmill-pooler-check", &client[1], err);
 
@@ -342,7 +342,7 @@ enum status pg_refuse_shared_sessions(struct pg *pg, const char *conninfo, struc
 		const int turn = i / 2 % 2;
 		struct pg_rows *rows;
 
-		status = pg_query(client[turn], "select pg_backend_pid()", NULL, 0, &rows, err);
+		status = pg_query(client[turn], "select pg_backend_pid()", nullptr, 0, &rows, err);
 		if (status != ST_OK)
 			break;
 		const int64_t pid = pg_int(rows, 0, 0);

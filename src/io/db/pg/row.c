@@ -157,7 +157,7 @@ static struct str bytea_text(struct arena *a, const void *bytes, size_t n)
 
 void row_json(struct arena *a, struct json_out *o, const struct table *table, const void *row)
 {
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	for (const struct column *c = table->column; c < table->column + table->n_column; c++) {
 		const void *field = (const char *)row + c->offset;
 		const struct str *text = field;

@@ -147,7 +147,7 @@ static struct str address_words(struct arena *a, struct str message)
 			has_at |= str_starts(rest, "%40") || str_starts(rest, "\\u0040");
 		}
 	}
-	return words.n ? arena_take(a, &words) : str_c(NULL);
+	return words.n ? arena_take(a, &words) : str_c(nullptr);
 }
 
 static void add_key(struct commit *c, const struct write *w)
@@ -172,7 +172,7 @@ static void add_key(struct commit *c, const struct write *w)
 	memcpy(row->first_key, w->key.first_key, UUID_BYTES);
 	memcpy(row->sourceless_key, w->key.first_key, UUID_BYTES);
 	if (row->placement.has_profile_source) {
-		row->is_of_campaign = w->intake.profile->campaign.p != NULL;
+		row->is_of_campaign = w->intake.profile->campaign.p != nullptr;
 		job_key(&(struct job){.source = STR(""), .id = w->intake.job->id},
 			row->sourceless_key);
 	}
@@ -313,7 +313,7 @@ static void add_write(struct commit *c, struct write *w)
 		add_row_event(c, w);
 		break;
 	case WRITE_RESEND:
-		add_queue_row(c, RESEND, w->job_no, str_c(NULL));
+		add_queue_row(c, RESEND, w->job_no, str_c(nullptr));
 		break;
 	case WRITE_SENT:
 		statements_add(c->sql, SENT, &w->sent);
@@ -358,7 +358,7 @@ static void read_placement(struct commit *c, const struct pg_rows *rows, int i)
 	enum { JOB_NO, VERDICT, HOME, IS_HELD, KEPT, PREDECESSOR };
 	static const char *const refusals[] = {
 		"reserved",	  "erased",    "other_profile",	 "batch_canceled", "escapes_hold",
-		"escapes_budget", "later_day", "invalid_source", "erased_subject", NULL};
+		"escapes_budget", "later_day", "invalid_source", "erased_subject", nullptr};
 	const struct str verdict = pg_text(rows, i, VERDICT);
 	const int refusal = str_among(verdict, refusals);
 	struct write **found = c->intake;
@@ -489,7 +489,7 @@ static void read_followed(struct commit *c, const struct pg_rows *rows, int i)
 {
 	enum { POSITION, ACTION, REVISION, BATCH, IS_HELD, JOB_NO, JOB };
 	static const char *const actions[] = {"ignored", "unchanged", "canceled",	"store",
-					      "compare", "stopped",   "compare_output", NULL};
+					      "compare", "stopped",   "compare_output", nullptr};
 	struct write *w = c->follow[pg_int(rows, i, POSITION) - 1];
 	const int action = str_among(pg_text(rows, i, ACTION), actions);
 

@@ -426,7 +426,7 @@ static void on_committed(struct trail *t)
 	t->pending_mono_ms = 0;
 	postpone_locked_out(t);
 	for (int i = 0; i < t->commit.n_write; i++)
-		n_awaited += t->commit.write[i]->fn != NULL;
+		n_awaited += t->commit.write[i]->fn != nullptr;
 	const int64_t pause_ms = gathering_ms(&t->commit, n_awaited);
 
 	if (t->pg && pause_ms > 0 && !has_due_part(t))
@@ -637,7 +637,7 @@ struct trail *trail_open(struct reactor *reactor, const char *conninfo,
 	struct trail *t = mem_new(struct trail);
 
 	t->reactor = reactor;
-	t->conninfo = conninfo ? mem_must(strdup(conninfo)) : NULL;
+	t->conninfo = conninfo ? mem_must(strdup(conninfo)) : nullptr;
 	t->events = *events;
 	t->owner = owner;
 	commit_init(&t->commit);

@@ -76,7 +76,7 @@ static struct str summary_of(struct arena *a, const struct json *event)
 	struct buf text = BUF(EVENT_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "job_no", member_str(event, "job_no"));
 	json_put_str(&o, "source", member_str(job, "source"));
 	json_put_str(&o, "id", member_str(job, "id"));
@@ -94,7 +94,7 @@ static void take_record(void *owner, const struct record *m)
 	struct verify *v = owner;
 	struct results *r = &v->results;
 	struct result e = {.partition = m->partition, .offset = m->offset};
-	struct json *event = NULL;
+	struct json *event = nullptr;
 	struct err err;
 
 	if (!m->value.p || json_read_stored(m->value, &event, &err) != JSON_OK ||
@@ -169,12 +169,12 @@ bool results_next_job(const struct results *r, int64_t *job_no)
 static const uint8_t *head_of(const struct audit_rows *rows, enum kind kind)
 {
 	if (kind == OUTCOME)
-		return rows->n_outcome ? rows->outcome->head : NULL;
+		return rows->n_outcome ? rows->outcome->head : nullptr;
 	if (kind == REVIEWED && !(rows->n_review_end && rows->n_decision))
-		return NULL;
+		return nullptr;
 	if (kind == REVIEWED && !rows->n_output)
 		return rows->decision[rows->n_decision - 1].hash;
-	return rows->n_output ? rows->output->hash : NULL;
+	return rows->n_output ? rows->output->hash : nullptr;
 }
 
 /* Sets *is_same if one of the outbox rows of the event's kind has the event's bytes. */
@@ -267,7 +267,7 @@ void results_compare(struct verify *v, const struct audit_rows *rows)
 /* Each job is listed once, with the last of its lost events. */
 void results_put_affected(const struct results *r, struct json_out *o)
 {
-	const struct result *last = NULL;
+	const struct result *last = nullptr;
 
 	if (!r->epoch.loss.p)
 		return;
@@ -279,10 +279,10 @@ void results_put_affected(const struct results *r, struct json_out *o)
 		if (!e->is_unmatched || !e->summary.p)
 			continue;
 		if (last && last->job_no != e->job_no)
-			json_put_raw(o, NULL, last->summary);
+			json_put_raw(o, nullptr, last->summary);
 		last = e;
 	}
 	if (last)
-		json_put_raw(o, NULL, last->summary);
+		json_put_raw(o, nullptr, last->summary);
 	json_close(o, ']');
 }

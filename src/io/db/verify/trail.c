@@ -20,9 +20,9 @@ void verify_error(void *owner, int64_t step_no, const char *table, const char *w
 
 	if (++v->n_errors > VERIFY_ERRORS_LISTED)
 		return;
-	json_open(&v->out, NULL, '{');
+	json_open(&v->out, nullptr, '{');
 	json_put_str(&v->out, "job_no",
-		     v->job_no == ROW_NULL ? str_c(NULL) : arena_int(v->arena, v->job_no));
+		     v->job_no == ROW_NULL ? str_c(nullptr) : arena_int(v->arena, v->job_no));
 	json_put_str(&v->out, "id", v->id.p ? str_cut(v->id, TEXT_BYTES_MAX) : v->id);
 	if (step_no == ROW_NULL)
 		json_put_null(&v->out, "step_no");
@@ -52,8 +52,8 @@ static enum status find_scope(struct verify *v, struct err *err)
 	}
 	if (s->job) {
 		const bool is_number = str_to_int(str_c(s->job), 0, INT64_MAX, &number);
-		const char *param[] = {s->job, s->source, is_number ? s->job : NULL,
-				       s->n_newest ? arena_int(v->arena, s->n_newest).p : NULL};
+		const char *param[] = {s->job, s->source, is_number ? s->job : nullptr,
+				       s->n_newest ? arena_int(v->arena, s->n_newest).p : nullptr};
 		status = pg_query(v->pg, SQL(verify_job), param, 4, &rows, err);
 	} else if (s->batch) {
 		status = pg_query(v->pg, SQL(verify_batch), &s->batch, 1, &rows, err);
@@ -88,7 +88,7 @@ static enum status check_months(struct verify *v, struct err *err)
 		pg_query(v->pg, SQL(verify_missing_months), param, 2, &v->missing_months, err);
 
 	v->job_no = ROW_NULL;
-	v->id = str_c(NULL);
+	v->id = str_c(nullptr);
 	for (int i = 0; v->is_last_chunk && status == ST_OK && i < pg_n(v->missing_months); i++)
 		if (!pg_text(v->missing_months, i, MONTH_DROPPED_BY).p)
 			verify_error(v, ROW_NULL, job_table.name,
@@ -117,7 +117,7 @@ static void put_dropped_months(struct verify *v)
 	for (int i = 0; i < pg_n(rows); i++) {
 		if (!pg_text(rows, i, MONTH_DROPPED_BY).p)
 			continue;
-		json_open(&v->out, NULL, '{');
+		json_open(&v->out, nullptr, '{');
 		json_put_str(&v->out, "month", pg_text(rows, i, MONTH_NAME));
 		json_put_str(&v->out, "login", pg_text(rows, i, MONTH_DROPPED_BY));
 		json_put_str(&v->out, "at", pg_text(rows, i, MONTH_DROPPED_AT));
@@ -191,7 +191,7 @@ static enum status check_job(struct verify *v, struct cursor cursor[N_TABLES], s
 	rows.n_##name = (int)(read[TABLE_##name].n / sizeof(*rows.name));
 	AUDITED_TABLES(X)
 #undef X
-	v->id = rows.n_job ? rows.job->id : str_c(NULL);
+	v->id = rows.n_job ? rows.job->id : str_c(nullptr);
 	v->n_jobs += rows.n_job;
 	v->n_dead_letters += rows.n_dead_letter;
 	v->n_erased += rows.n_erasure && rows.n_job + rows.n_dead_letter > 0;
@@ -287,9 +287,9 @@ static enum status check_invariants(struct verify *v, struct err *err)
 		return status;
 	/* A tampered row can make the query fail. Still report the errors found so far. */
 	v->job_no = ROW_NULL;
-	v->id = str_c(NULL);
+	v->id = str_c(nullptr);
 	err_at(err, "the invariants could not be checked: ");
-	verify_error(v, ROW_NULL, NULL, err->text);
+	verify_error(v, ROW_NULL, nullptr, err->text);
 	return snapshot_restore(v->pg, err);
 }
 
@@ -376,7 +376,7 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 		       struct err *err)
 {
 	struct buf text = BUF(RESULT_BYTES_MAX);
-	struct pg_rows *chunks = NULL;
+	struct pg_rows *chunks = nullptr;
 	struct verify v = {.arena = arena_new(),
 			   .pg = pg,
 			   .scope = scope,
@@ -384,7 +384,7 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 			   .job_no = ROW_NULL,
 			   .out = {.buf = &text}};
 
-	json_open(&v.out, NULL, '{');
+	json_open(&v.out, nullptr, '{');
 	json_open(&v.out, "errors", '[');
 	enum status status = scope->cluster ? results_begin(&v, err) : ST_OK;
 	if (status == ST_OK)

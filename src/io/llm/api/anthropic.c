@@ -10,7 +10,7 @@
 /* The first N_EFFORTS entries are effort levels for adaptive thinking. The rest are thinking
  * types. */
 static const char *const levels[] = {"low", "medium", "high",	       "xhigh",
-				     "max", "none",   "between_tools", NULL};
+				     "max", "none",   "between_tools", nullptr};
 enum { N_EFFORTS = 5 };
 
 /* A number is a token budget, for models without adaptive thinking. */
@@ -75,7 +75,7 @@ static void end_request(struct json_out *o, const struct model *model)
 	}
 	struct json *extra = json_or_null(model->extra_body);
 
-	json_put_members(o, extra, (const char *const[]){"store", NULL});
+	json_put_members(o, extra, (const char *const[]){"store", nullptr});
 	json_close(o, '}');
 	json_free(extra);
 }
@@ -94,14 +94,14 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	int level = str_among(model->thinking, levels);
 	bool is_effort = level >= 0 && level < N_EFFORTS;
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	if (!is_on_vertex(model))
 		json_put_str(&o, "model", model->id);
 	json_put_int(&o, "max_tokens", max_output_tokens);
 	if (str_trim(system).n > 0) /* the API rejects a blank block */
 		llm_api_put_content(&o, "system", system, &breakpoint);
 	json_open(&o, "messages", '[');
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "role", STR_OF("user"));
 	json_put_str(&o, "content", buf_view(&prompt->user));
 	json_close(&o, '}');
@@ -137,13 +137,13 @@ static struct usage usage_of(const struct json *root)
 /* No other block of a response to our requests has an `input`. */
 static const struct json *as_call(const struct json *block)
 {
-	return json_get(block, "input") ? block : NULL;
+	return json_get(block, "input") ? block : nullptr;
 }
 
 /* A workspace may default to US-only inference. Models that have no choice say "not_available". */
 static void read_geography(struct arena *a, const struct json *usage, struct response *out)
 {
-	static const char *const known[] = {"global", "us", "not_available", NULL};
+	static const char *const known[] = {"global", "us", "not_available", nullptr};
 	const struct str geography = response_word(a, usage, "inference_geo");
 
 	out->is_us_only = str_is(geography, "us");
@@ -156,7 +156,7 @@ static void read_geography(struct arena *a, const struct json *usage, struct res
 static void read_refusal(struct arena *a, const struct json *details, bool has_output,
 			 struct response *out)
 {
-	static const char *const unbilled[] = {"cyber", "cryptanalysis", "general_harms", NULL};
+	static const char *const unbilled[] = {"cyber", "cryptanalysis", "general_harms", nullptr};
 	const struct json *given = json_get(details, "category"); /* older models have none */
 	const struct str category = response_word(a, details, "category");
 	struct str why;
@@ -173,7 +173,7 @@ static void read_refusal(struct arena *a, const struct json *details, bool has_o
 
 static void answer_of(struct arena *a, const struct json *root, struct response *out)
 {
-	static const char *const normal[] = {"end_turn", "schema_enforcement_failed", NULL};
+	static const char *const normal[] = {"end_turn", "schema_enforcement_failed", nullptr};
 	const struct json *content = json_get(root, "content");
 	struct tool_calls calls = {0};
 
@@ -207,7 +207,7 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 
 /* ---- streaming ---- */
 
-static const char *const root_keys[] = {"id", "model", "stop_details", NULL};
+static const char *const root_keys[] = {"id", "model", "stop_details", nullptr};
 static const char *const input_keys[] = {"input_tokens",
 					 "cache_read_input_tokens",
 					 "cache_creation_input_tokens",
@@ -215,8 +215,8 @@ static const char *const input_keys[] = {"input_tokens",
 					 "service_tier",
 					 "speed",
 					 "inference_geo",
-					 NULL};
-static const char *const output_keys[] = {"output_tokens", NULL};
+					 nullptr};
+static const char *const output_keys[] = {"output_tokens", nullptr};
 
 /* message_start has a `message` with the input counts. message_delta has the stop reason and a
  * `usage` with the final output count, which may restate the input counts. */
@@ -241,14 +241,14 @@ static void fold_event(struct stream *s, const struct json *event)
 
 static void write_folded(struct stream *s, struct str finish_reason, struct json_out *o)
 {
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	stream_put_kept(s, o, root_keys);
 	json_open(o, "content", '[');
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_str(o, "type", STR_OF("text"));
 	json_put_str(o, "text", stream_text(s, STREAM_ANSWER));
 	json_close(o, '}');
-	stream_put_call(s, o, NULL, "input");
+	stream_put_call(s, o, nullptr, "input");
 	json_close(o, ']');
 	json_put_str(o, "stop_reason", finish_reason);
 	json_open(o, "usage", '{');

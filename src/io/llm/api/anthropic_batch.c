@@ -10,7 +10,7 @@
 
 static void put_request(struct json_out *o, const char *endpoint, struct str id, struct str body)
 {
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_str(o, "custom_id", id);
 	json_put_raw(o, "params", body);
 	json_close(o, '}');
@@ -33,7 +33,7 @@ static int64_t count_of(struct str object, const char *state)
 static bool read_batch(struct arena *a, struct str object, struct batch_object *out)
 {
 	static const char *const states[] = {"processing", "succeeded", "errored",
-					     "canceled",   "expired",	NULL};
+					     "canceled",   "expired",	nullptr};
 	const struct str status = batch_read_code(a, object, "processing_status");
 
 	*out = (struct batch_object){.info = {.id = batch_read_id(a, object, "id"),

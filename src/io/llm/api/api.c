@@ -10,7 +10,7 @@
 extern const struct llm_api llm_api_openai, llm_api_gemini, llm_api_anthropic;
 
 static const struct llm_api *const formats[] = {&llm_api_openai, &llm_api_gemini,
-						&llm_api_anthropic, NULL};
+						&llm_api_anthropic, nullptr};
 
 const struct llm_api *llm_api_named(struct str name)
 {
@@ -141,7 +141,7 @@ bool llm_api_flex_is_full(const struct model *model, enum response_class class)
 static bool sets_store(const struct model *model)
 {
 	struct json *extra = json_or_null(model->extra_body);
-	const bool has_member = json_get(extra, "store") != NULL;
+	const bool has_member = json_get(extra, "store") != nullptr;
 
 	json_free(extra);
 	return has_member;
@@ -152,7 +152,7 @@ void llm_api_end_request(struct json_out *o, const struct model *model)
 	if (model->may_be_logged && !sets_store(model))
 		json_put_bool(o, "store", false);
 	if (model->extra_body.p)
-		json_put_raw(o, NULL, str_sub(model->extra_body, 1, model->extra_body.n - 2));
+		json_put_raw(o, nullptr, str_sub(model->extra_body, 1, model->extra_body.n - 2));
 	json_close(o, '}');
 }
 
@@ -164,7 +164,7 @@ void llm_api_put_content(struct json_out *o, const char *key, struct str text,
 		return;
 	}
 	json_open(o, key, '[');
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_str(o, "type", STR_OF("text"));
 	json_put_str(o, "text", text);
 	json_put_raw(o, breakpoint->key, str_c(breakpoint->value));

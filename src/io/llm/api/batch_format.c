@@ -21,15 +21,15 @@ struct str batch_read_id(struct arena *a, struct str object, const char *key)
 
 	for (size_t i = 0; i < id.n; i++)
 		if (id.p[i] <= ' ' || id.p[i] > '~')
-			return str_c(NULL);
-	return id.n > ID_BYTES_MAX || str_only(id, ".") ? str_c(NULL) : id;
+			return str_c(nullptr);
+	return id.n > ID_BYTES_MAX || str_only(id, ".") ? str_c(nullptr) : id;
 }
 
 struct str batch_read_code(struct arena *a, struct str object, const char *key)
 {
 	const struct str code = batch_read_id(a, object, key);
 
-	return code.n > CODE_BYTES_MAX ? str_c(NULL) : code;
+	return code.n > CODE_BYTES_MAX ? str_c(nullptr) : code;
 }
 
 struct str batch_request_id(struct arena *a, struct str object)
@@ -96,9 +96,9 @@ static struct str search_id(struct arena *a, struct str line)
 	struct str value;
 
 	if (at < 0)
-		return str_c(NULL);
+		return str_c(nullptr);
 	struct str rest = raw_open(str_sub(line, (size_t)at + key.n, line.n), ":");
-	return raw_next(&rest, &value) ? raw_string(a, value) : str_c(NULL);
+	return raw_next(&rest, &value) ? raw_string(a, value) : str_c(nullptr);
 }
 
 bool batch_read_row(const struct batch_format *format, struct arena *a, struct str line,
@@ -161,7 +161,7 @@ bool batch_read_page(const struct batch_format *format, struct arena *a, struct 
 			continue;
 		if (is_named(&lookup->search, &batch)) {
 			lookup->best = batch;
-			lookup->cursor = str_c(NULL);
+			lookup->cursor = str_c(nullptr);
 			return true;
 		}
 		if (!format->files && is_better_guess(lookup, &batch)) {
@@ -174,7 +174,7 @@ bool batch_read_page(const struct batch_format *format, struct arena *a, struct 
 			     batch.created_ms < lookup->search.sent_ms - CLOCK_SKEW_MS;
 
 	if (is_past || !str_is(raw_get(page, "has_more"), "true")) {
-		lookup->cursor = str_c(NULL);
+		lookup->cursor = str_c(nullptr);
 		return true;
 	}
 	const bool has_advanced = batch.info.id.p && !str_eq(batch.info.id, lookup->cursor);

@@ -79,7 +79,7 @@ static const char *const spending_phrases[] = {
 	"exceeded its monthly spending cap",
 	"exceeded its spending cap",
 	"prepayment credits are depleted",
-	NULL,
+	nullptr,
 };
 
 /* Gateways wrap these errors in their own words, so they are matched anywhere in a message. */
@@ -99,7 +99,7 @@ static const char *const context_phrases[] = {
 	"exceeded model token limit",	     /* Moonshot */
 	"Range of input length",	     /* Alibaba */
 	"ContextWindowExceededError",	     /* LiteLLM */
-	NULL,
+	nullptr,
 };
 
 static bool has_phrase(struct str message, const char *const *phrases)
@@ -115,14 +115,14 @@ static const struct class_mapping *find_message(struct str message)
 	for (const struct class_mapping *known = error_messages; known->word; known++)
 		if (str_starts(message, known->word))
 			return known;
-	return NULL;
+	return nullptr;
 }
 
 const char *error_account_words(struct str message)
 {
 	const struct class_mapping *known = find_message(message);
 
-	return known && known->class == RESPONSE_credentials ? known->word : NULL;
+	return known && known->class == RESPONSE_credentials ? known->word : nullptr;
 }
 
 /* Sets *class if the member @key is one of the @codes. */
@@ -150,7 +150,7 @@ static const struct json *error_object(const struct json *root)
 		root = response_first(root);
 	const struct json *error = json_get(root, "error");
 	if (json_kind(error) == JSON_STRING)
-		return NULL;
+		return nullptr;
 	return json_kind(error) == JSON_OBJECT ? error : root;
 }
 
@@ -170,8 +170,8 @@ static const struct json *detail_at(const struct json *error, size_t i)
 	const struct json *details = json_get(error, "details");
 
 	if (json_kind(details) == JSON_ARRAY)
-		return i < json_size(details) ? json_item(details, i) : NULL;
-	return i == 0 ? details : NULL;
+		return i < json_size(details) ? json_item(details, i) : nullptr;
+	return i == 0 ? details : nullptr;
 }
 
 /* A daily quota is not a rate limit: a retry on the same day fails too. */
@@ -255,7 +255,7 @@ static enum response_class class_of_status(int64_t status)
 /* Returns "CODE: MESSAGE" of an error object, or the plain string that some servers send. */
 static struct str error_text(struct arena *a, const struct json *root, const struct json *error)
 {
-	struct str code = {NULL, 0}, message = {NULL, 0};
+	struct str code = {nullptr, 0}, message = {nullptr, 0};
 
 	if (json_get_str(root, "error", &message))
 		return message;

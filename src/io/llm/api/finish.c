@@ -59,12 +59,12 @@ static const struct class_mapping *failure_of(struct str reason)
 		if (strlen(known->word) == n && strncasecmp(reason.p, known->word, n) == 0)
 			return known;
 	}
-	return NULL;
+	return nullptr;
 }
 
 bool finish_is_failure(struct str reason)
 {
-	return failure_of(reason) != NULL;
+	return failure_of(reason) != nullptr;
 }
 
 bool finish_is_safety_stop(struct str reason)

@@ -11,7 +11,7 @@ static void open_content(struct json_out *o, const char *key, const char *role, 
 	if (role)
 		json_put_str(o, "role", str_c(role));
 	json_open(o, "parts", '[');
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_str(o, "text", text);
 	json_close(o, '}');
 }
@@ -30,7 +30,7 @@ static void put_ordered(struct json_out *o, const char *key, const struct json *
 	struct str name;
 
 	json_open(o, key, '{');
-	json_put_members(o, schema, (const char *const[]){"items", "properties", NULL});
+	json_put_members(o, schema, (const char *const[]){"items", "properties", nullptr});
 	if (json_get(schema, "items"))
 		put_ordered(o, "items", json_get(schema, "items"));
 	if (properties) {
@@ -40,7 +40,7 @@ static void put_ordered(struct json_out *o, const char *key, const struct json *
 		json_close(o, '}');
 		json_open(o, "propertyOrdering", '[');
 		for (size_t i = 0; json_member(properties, i, &name, &property); i++)
-			json_put_str(o, NULL, name);
+			json_put_str(o, nullptr, name);
 		json_close(o, ']');
 	}
 	json_close(o, '}');
@@ -83,10 +83,10 @@ static void write_request(const struct model *model, const struct prompt *prompt
 {
 	struct json_out o = {.buf = body};
 
-	json_open(&o, NULL, '{');
-	put_content(&o, "systemInstruction", NULL, buf_view(&prompt->system));
+	json_open(&o, nullptr, '{');
+	put_content(&o, "systemInstruction", nullptr, buf_view(&prompt->system));
 	json_open(&o, "contents", '[');
-	put_content(&o, NULL, "user", buf_view(&prompt->user));
+	put_content(&o, nullptr, "user", buf_view(&prompt->user));
 	json_close(&o, ']');
 	if (model->tier == TIER_FLEX)
 		json_put_str(&o, "serviceTier", STR_OF("flex"));
@@ -147,7 +147,7 @@ static bool has_blocking_rating(const struct json *candidate)
 
 static void read_candidate(struct arena *a, const struct json *candidate, struct response *out)
 {
-	static const char *const normal[] = {"STOP", NULL};
+	static const char *const normal[] = {"STOP", nullptr};
 	const struct json *parts = json_get(json_get(candidate, "content"), "parts");
 	struct tool_calls calls = {0};
 
@@ -190,8 +190,8 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 /* ---- streaming ---- */
 
 static const char *const root_keys[] = {"responseId", "modelVersion", "usageMetadata",
-					"promptFeedback", NULL};
-static const char *const candidate_keys[] = {"safetyRatings", NULL};
+					"promptFeedback", nullptr};
+static const char *const candidate_keys[] = {"safetyRatings", nullptr};
 
 /* Each event is a response with the next part of the text, and the usage so far. */
 static void fold_event(struct stream *s, const struct json *event)
@@ -211,13 +211,13 @@ static void fold_event(struct stream *s, const struct json *event)
 
 static void write_folded(struct stream *s, struct str finish_reason, struct json_out *o)
 {
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	stream_put_kept(s, o, root_keys);
 	json_open(o, "candidates", '[');
-	json_open(o, NULL, '{');
-	open_content(o, "content", NULL, stream_text(s, STREAM_ANSWER));
+	json_open(o, nullptr, '{');
+	open_content(o, "content", nullptr, stream_text(s, STREAM_ANSWER));
 	if (stream_text(s, STREAM_CALL).n) {
-		json_open(o, NULL, '{');
+		json_open(o, nullptr, '{');
 		stream_put_call(s, o, "functionCall", "args");
 		json_close(o, '}');
 	}
@@ -230,7 +230,7 @@ static void write_folded(struct stream *s, struct str finish_reason, struct json
 	json_close(o, '}');
 }
 
-static const char *const levels[] = {"minimal", "low", "medium", "high", "xhigh", NULL};
+static const char *const levels[] = {"minimal", "low", "medium", "high", "xhigh", nullptr};
 
 const struct llm_api llm_api_gemini = {
 	.name = "gemini",

@@ -41,7 +41,7 @@ struct str http_header(struct str headers, const char *name)
 	while (str_part(&headers, "\n", &line))
 		if (str_starts(line, name) && line.n > n_name && line.p[n_name] == ':')
 			return str_trim(str_sub(line, n_name + 1, line.n));
-	return (struct str){NULL, 0};
+	return (struct str){nullptr, 0};
 }
 
 /* ---- delays and times ---- */

@@ -40,9 +40,9 @@ static void put_message(struct json_out *o, const char *role, const struct buf *
 	static const struct cache_breakpoint breakpoint = {"prompt_cache_breakpoint",
 							   "{\"mode\":\"explicit\"}"};
 
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_str(o, "role", str_c(role));
-	llm_api_put_content(o, "content", buf_view(content), is_cached ? &breakpoint : NULL);
+	llm_api_put_content(o, "content", buf_view(content), is_cached ? &breakpoint : nullptr);
 	json_close(o, '}');
 }
 
@@ -71,7 +71,7 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	struct json_out o = {.buf = body};
 	const bool is_explicit = has_cache_options(model);
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "model", model->id);
 	json_open(&o, "messages", '[');
 	/* Not all servers support the role "developer". */
@@ -160,16 +160,16 @@ static void read_choice_error(struct arena *a, const struct json *choice, struct
 {
 	const struct http_response interrupted = {.status = HTTP_OK, .whole = false};
 
-	out->finish_reason = str_c(NULL);
-	response_read_error(a, choice, &interrupted, str_c(NULL), out);
+	out->finish_reason = str_c(nullptr);
+	response_read_error(a, choice, &interrupted, str_c(nullptr), out);
 }
 
 static void answer_of(struct arena *a, const struct json *root, struct response *out)
 {
 	static const char *const normal[] = {"stop", "eos" /* Together */, "eos_token" /* TGI */,
-					     "end_turn" /* xAI */, NULL};
+					     "end_turn" /* xAI */, nullptr};
 	const struct json *choice = response_first(json_get(root, "choices"));
-	struct str content = {NULL, 0}, refusal = {NULL, 0};
+	struct str content = {nullptr, 0}, refusal = {nullptr, 0};
 
 	const struct json *message = json_get(choice, "message");
 	const struct json *parts = json_get(message, "content");
@@ -207,8 +207,8 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 
 /* ---- streaming ---- */
 
-static const char *const root_keys[] = {"id", "model", "service_tier", "usage", NULL};
-static const char *const choice_keys[] = {"native_finish_reason", "error", NULL};
+static const char *const root_keys[] = {"id", "model", "service_tier", "usage", nullptr};
+static const char *const choice_keys[] = {"native_finish_reason", "error", nullptr};
 
 /* The usage arrives in a last chunk without choices. Some servers send no [DONE] after it. */
 static void fold_event(struct stream *s, const struct json *chunk)
@@ -233,10 +233,10 @@ static void fold_event(struct stream *s, const struct json *chunk)
 
 static void write_folded(struct stream *s, struct str finish_reason, struct json_out *o)
 {
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	stream_put_kept(s, o, root_keys);
 	json_open(o, "choices", '[');
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_open(o, "message", '{');
 	json_put_str(o, "content", stream_text(s, STREAM_ANSWER));
 	json_put_str(o, "refusal", stream_text(s, STREAM_REFUSAL));
@@ -250,7 +250,7 @@ static void write_folded(struct stream *s, struct str finish_reason, struct json
 }
 
 static const char *const levels[] = {"none", "minimal", "low", "medium",
-				     "high", "xhigh",	"max", NULL};
+				     "high", "xhigh",	"max", nullptr};
 
 const struct llm_api llm_api_openai = {
 	.name = "openai",

@@ -22,7 +22,7 @@ static struct str endpoint_or_default(const char *endpoint)
 
 static void put_request(struct json_out *o, const char *endpoint, struct str id, struct str body)
 {
-	json_open(o, NULL, '{');
+	json_open(o, nullptr, '{');
 	json_put_str(o, "custom_id", id);
 	json_put_str(o, "method", STR_OF("POST"));
 	json_put_str(o, "url", endpoint_or_default(endpoint));
@@ -51,7 +51,7 @@ static struct batch_body create_body(struct arena *a, const char *endpoint, stru
 	struct buf body = BUF(INT32_MAX);
 	struct json_out o = {.buf = &body};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "input_file_id", input_file);
 	json_put_str(&o, "endpoint", endpoint_or_default(endpoint));
 	json_put_str(&o, "completion_window", STR_OF("24h"));

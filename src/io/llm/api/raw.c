@@ -41,7 +41,7 @@ static size_t value_length(struct str s)
 struct str raw_open(struct str value, const char *bracket)
 {
 	value = str_trim(value);
-	return str_starts(value, bracket) ? str_sub(value, 1, value.n) : str_c(NULL);
+	return str_starts(value, bracket) ? str_sub(value, 1, value.n) : str_c(nullptr);
 }
 
 bool raw_next(struct str *rest, struct str *value)
@@ -59,9 +59,9 @@ struct str raw_get(struct str object, const char *key)
 
 	while (raw_next(&rest, &name) && raw_next(&rest, &value)) {
 		if (name.n >= 2 && str_is(str_sub(name, 1, name.n - 2), key))
-			return str_is(value, "null") ? str_c(NULL) : value;
+			return str_is(value, "null") ? str_c(nullptr) : value;
 	}
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 bool raw_is_object(struct str text)
@@ -73,9 +73,9 @@ bool raw_is_object(struct str text)
 struct str raw_string(struct arena *a, struct str value)
 {
 	struct json *string;
-	struct str text = {NULL, 0};
+	struct str text = {nullptr, 0};
 
-	if (!str_starts(value, "\"") || json_read(value, &string, NULL) != JSON_OK)
+	if (!str_starts(value, "\"") || json_read(value, &string, nullptr) != JSON_OK)
 		return text;
 	if (json_str(string).n > 0)
 		text = arena_str(a, json_str(string));

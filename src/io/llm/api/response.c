@@ -22,7 +22,7 @@ static struct str keep(struct arena *a, struct str s, size_t max)
 
 struct str response_word(struct arena *a, const struct json *object, const char *key)
 {
-	struct str s = {NULL, 0};
+	struct str s = {nullptr, 0};
 
 	(void)json_get_str(object, key, &s);
 	return keep(a, s, WORD_BYTES_MAX);
@@ -31,7 +31,7 @@ struct str response_word(struct arena *a, const struct json *object, const char 
 void response_tier(struct arena *a, const struct json *object, const char *key,
 		   struct response *out)
 {
-	static const char *const flex[] = {"flex", "on_demand_flex", NULL};
+	static const char *const flex[] = {"flex", "on_demand_flex", nullptr};
 	/* Groq and Vertex AI call the standard tier "on demand". */
 	static const char *const priced[] = {"default",
 					     "standard",
@@ -40,7 +40,7 @@ void response_tier(struct arena *a, const struct json *object, const char *key,
 					     "batch",
 					     "unspecified",
 					     "traffic_type_unspecified",
-					     NULL};
+					     nullptr};
 	const struct str tier = response_word(a, object, key);
 
 	if (!tier.n)
@@ -57,7 +57,7 @@ void response_tier(struct arena *a, const struct json *object, const char *key,
 
 int64_t response_count(const struct json *object, const char *key, int64_t absent)
 {
-	struct str digits = {NULL, 0};
+	struct str digits = {nullptr, 0};
 	int64_t n = -1;
 
 	if (json_kind(json_get(object, key)) == JSON_NULL)
@@ -77,7 +77,7 @@ void response_count_rest(struct usage *u, int64_t total)
 
 const struct json *response_first(const struct json *list)
 {
-	return json_kind(list) == JSON_ARRAY && json_size(list) > 0 ? json_item(list, 0) : NULL;
+	return json_kind(list) == JSON_ARRAY && json_size(list) > 0 ? json_item(list, 0) : nullptr;
 }
 
 bool response_part_is_text(const struct json *part)
@@ -117,7 +117,7 @@ static struct str html_title(struct str html)
 	const int64_t end = str_find(html, STR_OF("</title>"), 0);
 
 	if (at < 0 || end < at)
-		return str_c(NULL);
+		return str_c(nullptr);
 	return str_sub(html, (size_t)at + opening.n, (size_t)(end - at) - opening.n);
 }
 
@@ -159,7 +159,7 @@ static int64_t count_of(struct str number)
 	char text[WORD_BYTES_MAX];
 
 	(void)snprintf(text, sizeof(text), "%.*s", STR_ARG(number));
-	const double n = strtod(text, NULL);
+	const double n = strtod(text, nullptr);
 
 	return n > 0 ? (int64_t)MIN(n, (double)TOKENS_MAX) : 0;
 }
@@ -193,7 +193,7 @@ static int64_t largest_count(const struct json *usage)
 void response_read(read_usage *usage, read_answer *answer, const struct http_response *http,
 		   int64_t received_ms, struct arena *a, struct response *out)
 {
-	struct json *root = NULL;
+	struct json *root = nullptr;
 	struct err err = {0};
 	struct str id = http_header(http->headers, "x-request-id");
 
@@ -201,7 +201,7 @@ void response_read(read_usage *usage, read_answer *answer, const struct http_res
 		id = http_header(http->headers, "request-id");
 	/* json_read_exact() accepts numbers of any size, such as Together's 64-bit seed. */
 	bool is_json = json_read_exact(http->body, &root, &err) == JSON_OK;
-	const struct str title = is_json ? str_c(NULL) : html_title(http->body);
+	const struct str title = is_json ? str_c(nullptr) : html_title(http->body);
 	const bool is_gemini = json_get(root, "modelVersion");
 	*out = (struct response){
 		.usage = usage(root),

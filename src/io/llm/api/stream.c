@@ -191,7 +191,7 @@ static void check_limits(struct stream *s)
 static void on_event(struct stream *s, struct str data)
 {
 	const char *last = s->api->stream.last_event;
-	struct json *event = NULL;
+	struct json *event = nullptr;
 	struct str type = data;
 	struct err err;
 	const bool is_object =
@@ -215,7 +215,7 @@ static void on_event(struct stream *s, struct str data)
 
 static void on_line(struct stream *s, struct str line)
 {
-	static const char *const unused_fields[] = {"" /* a comment */, "id", "retry", NULL};
+	static const char *const unused_fields[] = {"" /* a comment */, "id", "retry", nullptr};
 	struct str value = line, name;
 
 	str_part(&value, ":", &name);

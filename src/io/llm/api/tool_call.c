@@ -24,11 +24,11 @@ static struct str normal_response(struct arena *a, struct str json)
 	struct err err;
 
 	if (json_read_exact(json, &object, &err) != JSON_OK)
-		return str_c(NULL);
+		return str_c(nullptr);
 	if (json_get(object, "nonce"))
 		json_normal(object, &normal);
 	json_free(object);
-	return normal.n ? arena_take(a, &normal) : str_c(NULL);
+	return normal.n ? arena_take(a, &normal) : str_c(nullptr);
 }
 
 struct str tool_call_text(struct arena *a, const struct json *arguments)
@@ -45,7 +45,7 @@ struct str tool_call_text(struct arena *a, const struct json *arguments)
 void response_end_with_calls(struct arena *a, const char *const *normal, struct str text,
 			     struct tool_calls calls, struct response *out)
 {
-	static const char *const after_call[] = {"tool_calls", "function_call", "tool_use", NULL};
+	static const char *const after_call[] = {"tool_calls", "function_call", "tool_use", nullptr};
 	struct err err;
 
 	if (calls.n == 1) {

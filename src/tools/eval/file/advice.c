@@ -117,7 +117,7 @@ static struct str stop_at_no_loss(const struct advisor *v)
 		    (best < 0 || !is_no_worse(counts_at(v, best), counts_at(v, stage))))
 			best = stage;
 	if (best < 0)
-		return str_c(NULL);
+		return str_c(nullptr);
 
 	const int *counts = counts_at(v, best);
 	const int64_t micro_usd = v->t->step[best].tally.micro_usd;
@@ -151,7 +151,7 @@ static struct str trade_reviews_for_safety(const struct advisor *v)
 		}
 	}
 	if (best < 0)
-		return str_c(NULL);
+		return str_c(nullptr);
 	if (lowest > REVIEWS_PER_WRONG_OUTPUT)
 		return arena_printf(
 			v->a,
@@ -184,7 +184,7 @@ static struct str weigh_critic(const struct advisor *v)
 	if (!v->t->has_critic && v->t->step[FINAL_STAGE].tally.n_scored >= ROWS_TO_SHOW_NO_GAIN)
 		return STR_OF("Add no critic, because this profile released no wrong output.");
 	if (!v->t->has_critic || !differs_clearly_at_all(v, STAGE_REPAIRS))
-		return str_c(NULL);
+		return str_c(nullptr);
 	if (v->final[RIGHT] < without[RIGHT])
 		return arena_printf(
 			v->a,

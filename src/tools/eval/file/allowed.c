@@ -24,7 +24,7 @@ static const char *objection_of(struct arena *, const struct schema *, const str
 
 bool profile_has_path(const struct profile *profile, struct json_path path)
 {
-	const struct str key = path.n == 1 ? path.step[0].key : str_c(NULL);
+	const struct str key = path.n == 1 ? path.step[0].key : str_c(nullptr);
 	int n;
 	const struct str *part = profile_output_parts(profile, &n);
 
@@ -88,7 +88,7 @@ static bool matches_json(struct arena *a, const struct comparable *label,
 	const struct comparable actual = comparable_at(
 		a, tree.root, schema_describe(a, schema, tree.root), (struct json_path){0});
 
-	return label_matches(a, label, &actual, str_c(NULL), NULL);
+	return label_matches(a, label, &actual, str_c(nullptr), nullptr);
 }
 
 /* Most labels spell their choice as the schema does, which is much quicker to find. */
@@ -97,10 +97,10 @@ static const char *choice_objection(struct arena *a, const struct schema *schema
 {
 	for (int i = 0; i < schema->n_choice; i++)
 		if (str_eq(schema->choice[i]->text, label->text))
-			return NULL;
+			return nullptr;
 	for (int i = 0; i < schema->n_choice; i++)
 		if (matches_json(a, label, schema, schema->choice[i]))
-			return NULL;
+			return nullptr;
 	return "is not one of the schema's choices";
 }
 
@@ -116,14 +116,14 @@ static const char *scalar_objection(struct arena *a, const struct schema *schema
 		return AMBIGUOUS_DATE_LABEL;
 	if (wants_number && label->number.p &&
 	    (str_is(label->unit, "%") || accepts(a, schema, label->number)))
-		return NULL;
+		return nullptr;
 	if (wants_number && accepts(a, schema, label->text))
-		return NULL; /* it has more digits than a variable may have */
+		return nullptr; /* it has more digits than a variable may have */
 	if (schema->types & SCHEMA_BOOLEAN &&
 	    (matches_json(a, label, schema, &yes) || matches_json(a, label, schema, &no)))
-		return NULL;
+		return nullptr;
 	if (schema->types & SCHEMA_STRING && accepts_as_string(a, schema, label))
-		return NULL;
+		return nullptr;
 	if (wants_number)
 		return label->number.p ? violation_of(a, schema, label->number) : "is not a number";
 	if (label->number.p && str_starts(schema->format, "date"))
@@ -142,7 +142,7 @@ static const char *items_objection(struct arena *a, const struct schema *item,
 		if (why)
 			return arena_printf(a, "has an item that %s", why).p;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* A null also stands for a member that the output leaves out. */
@@ -165,31 +165,31 @@ static const char *members_objection(struct arena *a, const struct schema *schem
 					    why)
 				.p;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static const char *objection_of(struct arena *a, const struct schema *schema,
 				const struct comparable *label)
 {
 	if (!schema || schema == &schema_anything)
-		return NULL;
+		return nullptr;
 	if (schema->n_branch) {
 		for (int i = 1; i < schema->n_branch; i++)
 			if (!objection_of(a, schema->branch[i], label))
-				return NULL;
+				return nullptr;
 		return objection_of(a, schema->branch[0], label);
 	}
 	if (schema->n_choice)
 		return choice_objection(a, schema, label);
 	if (label->kind == JSON_NULL)
-		return schema->types & SCHEMA_NULL ? NULL : "is null, but the schema needs a value";
+		return schema->types & SCHEMA_NULL ? nullptr : "is null, but the schema needs a value";
 	if (label->kind == JSON_OBJECT && schema->types & SCHEMA_OBJECT)
 		return members_objection(a, schema, label);
 	if (label->kind != JSON_ARRAY || !(schema->types & SCHEMA_ARRAY))
 		return scalar_objection(a, schema, label);
 	if (label->n_child < schema->min_items || label->n_child > schema->max_items)
 		return "has more or fewer items than the schema allows";
-	return schema->n_prefix_item ? NULL : items_objection(a, schema->item, label);
+	return schema->n_prefix_item ? nullptr : items_objection(a, schema->item, label);
 }
 
 static bool may_be_absent(const struct schema *root, struct json_path path)
@@ -199,7 +199,7 @@ static bool may_be_absent(const struct schema *root, struct json_path path)
 		const struct schema_member *member =
 			parent && path.step[i].key.p
 				? str_row(path.step[i].key, parent->member, parent->n_member)
-				: NULL;
+				: nullptr;
 
 		if (!member || !member->is_required || parent->types != SCHEMA_OBJECT)
 			return true;
@@ -230,13 +230,13 @@ const char *label_objection(struct arena *a, const struct profile *profile, stru
 	const struct schema *schema = profile->schema;
 
 	if (!schema)
-		return label->kind == JSON_NULL ? "is null, but every output has this field" : NULL;
+		return label->kind == JSON_NULL ? "is null, but every output has this field" : nullptr;
 	if (path.n == 1 && path.step[0].key.p &&
 	    str_row(path.step[0].key, profile->template, profile->n_template))
-		return NULL; /* the schema describes only the part that the model writes */
+		return nullptr; /* the schema describes only the part that the model writes */
 	if (!path_selects_list(path))
 		return label->kind == JSON_NULL && may_be_absent(schema, path)
-			       ? NULL
+			       ? nullptr
 			       : objection_below(a, schema, path, label);
 	if (label->kind != JSON_ARRAY)
 		return NOT_A_LIST;
@@ -246,5 +246,5 @@ const char *label_objection(struct arena *a, const struct profile *profile, stru
 		if (why)
 			return arena_printf(a, "has an item that %s", why).p;
 	}
-	return NULL;
+	return nullptr;
 }

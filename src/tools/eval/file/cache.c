@@ -37,7 +37,7 @@ static struct cache_entry *entry_of(struct cache *cache, const uint8_t key[SHA_B
 /* Returns false if the file does not begin like a cache. */
 static bool index_lines(struct cache *cache)
 {
-	char *text = NULL;
+	char *text = nullptr;
 	size_t cap = 0;
 	bool is_cache = true, has_line_end = true;
 	ssize_t n;
@@ -79,7 +79,7 @@ void cache_open(struct context *ctx, struct cache *cache, const char *path)
 
 	const int fd = open(path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
 
-	cache->spool = (struct line_file){.file = fd < 0 ? NULL : fdopen(fd, "r"), .name = path};
+	cache->spool = (struct line_file){.file = fd < 0 ? nullptr : fdopen(fd, "r"), .name = path};
 	cache->spool.error = cache->spool.file ? 0 : errno;
 	line_file_check(ctx, &cache->spool);
 	if (fstat(fd, &file) != 0 || !S_ISREG(file.st_mode) || !index_lines(cache))
@@ -109,7 +109,7 @@ struct digest *cache_key(const char *kind)
 /* A server on this machine often gets another port when it restarts, so its port does not count. */
 static struct str without_local_port(struct str url)
 {
-	static const char *const local[] = {"http://127.0.0.1:", "http://localhost:", NULL};
+	static const char *const local[] = {"http://127.0.0.1:", "http://localhost:", nullptr};
 
 	for (const char *const *start = local; *start; start++)
 		if (str_starts(url, *start))
@@ -123,9 +123,9 @@ void cache_key_add_server(struct digest *key, const struct settings *settings,
 {
 	const struct provider *provider = settings_provider(settings, model->provider);
 
-	digest_int(key, settings->simulator_url != NULL);
-	digest_bytes(key, without_local_port(str_c(provider ? provider->base_url : NULL)));
-	digest_bytes(key, str_c(provider ? provider->path : NULL));
+	digest_int(key, settings->simulator_url != nullptr);
+	digest_bytes(key, without_local_port(str_c(provider ? provider->base_url : nullptr)));
+	digest_bytes(key, str_c(provider ? provider->path : nullptr));
 }
 
 struct cache_entry *cache_find(struct cache *cache, struct digest *key)
@@ -152,16 +152,16 @@ void cache_put(struct cache *cache, struct cache_entry *entry, struct str value)
 
 struct json *cache_get(struct cache *cache, const struct cache_entry *entry)
 {
-	struct json *doc = NULL;
+	struct json *doc = nullptr;
 
 	if (!entry || !entry->line.n)
-		return NULL;
+		return nullptr;
 
 	struct arena *a = arena_new();
 	const struct str line = line_file_get(&cache->spool, a, entry->line);
 
-	if (line.p && json_read_stored(line, &doc, NULL) != JSON_OK)
-		doc = NULL;
+	if (line.p && json_read_stored(line, &doc, nullptr) != JSON_OK)
+		doc = nullptr;
 	arena_free(a);
 	return doc;
 }

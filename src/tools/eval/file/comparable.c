@@ -73,7 +73,7 @@ static void read_number(struct arena *a, const struct notation *notation, struct
 	} else {
 		c->unit = value_currency_of(a, text);
 	}
-	c->number = value_read_number(a, NULL, text, &context, &err);
+	c->number = value_read_number(a, nullptr, text, &context, &err);
 	if (c->number.p || !str_is(str_c(err.code), "ambiguous_number"))
 		return;
 	c->number = value_read_number(a, &stated, text, &context, &err);
@@ -123,7 +123,7 @@ static struct comparable comparable_of(struct arena *a, const struct json_node *
 		c.child = arena_array(a, struct comparable, node->n_child);
 		JSON_FOR_CHILDREN(child, node)
 			c.child[c.n_child++] = comparable_of(
-				a, child, described ? described + (child - node) : NULL, notation);
+				a, child, described ? described + (child - node) : nullptr, notation);
 		return c;
 	}
 	c.folded = fold(a, c.text);
@@ -147,7 +147,7 @@ const struct comparable *comparable_of_label(struct arena *a, const struct json 
 	struct err err;
 
 	if (text.n == 0)
-		return NULL;
+		return nullptr;
 	if (strcasecmp(scalar.text.p, "null") == 0)
 		scalar.kind = JSON_NULL;
 	if (!may_be_json || !json_tree_read(a, text, &tree, &err))
@@ -155,7 +155,7 @@ const struct comparable *comparable_of_label(struct arena *a, const struct json 
 
 	struct comparable *label = arena_alloc(a, sizeof(*label));
 
-	*label = comparable_of(a, tree.root, NULL, notation);
+	*label = comparable_of(a, tree.root, nullptr, notation);
 	label->text = scalar.text;
 	label->folded = fold(a, text); /* the output may be a string that looks like JSON */
 	return label;
@@ -187,7 +187,7 @@ struct comparable comparable_at(struct arena *a, const struct json_node *root,
 		buf_puts(&text, list.n_child ? "," : "");
 		buf_str(&text, root[i].json);
 		list.child[list.n_child++] =
-			comparable_of(a, &root[i], described ? &described[i] : NULL, &of_models);
+			comparable_of(a, &root[i], described ? &described[i] : nullptr, &of_models);
 	}
 	buf_putc(&text, ']');
 	list.text = arena_take(a, &text);

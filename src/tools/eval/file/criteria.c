@@ -72,11 +72,11 @@ static const struct criterion_verdict *read_verdicts(struct arena *a, const stru
 
 		if (!json_get_str(json_get(given, name), "answer", &answer) ||
 		    !json_get_str(json_get(given, name), "reason", &reason))
-			return ERR_SET(err, NULL, "criteria.%s needs a reason and an answer", name);
+			return ERR_SET(err, nullptr, "criteria.%s needs a reason and an answer", name);
 		verdict[i] = (struct criterion_verdict){strcasecmp(answer.p, "yes") == 0,
 							arena_str(a, reason)};
 		if (!verdict[i].is_met && strcasecmp(answer.p, "no") != 0)
-			return ERR_SET(err, NULL, "criteria.%s.answer must be yes or no", name);
+			return ERR_SET(err, nullptr, "criteria.%s.answer must be yes or no", name);
 	}
 	return verdict;
 }
@@ -88,7 +88,7 @@ const struct criterion_verdict *criteria_verdicts(struct eval *e, struct arena *
 	struct err unused;
 	const struct criterion_verdict *verdict =
 		doc ? read_verdicts(a, &e->options->criteria, json_get(doc, "value"), &unused)
-		    : NULL;
+		    : nullptr;
 
 	json_free(doc);
 	return verdict;
@@ -117,7 +117,7 @@ static enum status fill_question(struct judging *j, struct open_question open,
 			  line, err) != DEAD_NONE)
 		return ST_INVALID;
 	excerpts_restore(a, &line->job.spec, record.excerpts);
-	line->job.standard_text = NULL;
+	line->job.standard_text = nullptr;
 
 	const struct answer answer = stages_answer(a, open.job->profile, record.draft[no]);
 
@@ -163,7 +163,7 @@ static enum question_state read_answer(void *owner, struct question *q,
 				       const struct response *response)
 {
 	struct surroundings around;
-	struct json *object = NULL;
+	struct json *object = nullptr;
 	enum shape shape;
 	struct err err;
 	bool is_valid = false;
@@ -176,7 +176,7 @@ static enum question_state read_answer(void *owner, struct question *q,
 		is_valid = around.after.n ? ERR_SET(&err, false, UNWRAP_TEXT_FOLLOWS)
 					  : store_verdicts(owner, q, object, &err);
 	json_free(object);
-	q->why_unreadable = is_valid ? str_c(NULL) : arena_str(q->history.arena, str_c(err.text));
+	q->why_unreadable = is_valid ? str_c(nullptr) : arena_str(q->history.arena, str_c(err.text));
 	return is_valid ? QUESTION_ANSWERED : QUESTION_UNREADABLE;
 }
 

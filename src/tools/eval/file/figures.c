@@ -33,7 +33,7 @@ static void put_interval(const struct report_writer *w, const char *key, struct 
 
 static void open_metric(const struct report_writer *w, const char *name)
 {
-	json_open(w->o, NULL, '{');
+	json_open(w->o, nullptr, '{');
 	json_put_str(w->o, "metric", str_c(name));
 }
 
@@ -102,7 +102,7 @@ static void put_steps(const struct report_writer *w, const struct profile_totals
 	json_open(w->o, "steps", '[');
 	for (int stage = 0; stage <= t->last_stage; stage++)
 		if (stage != STAGE_CRITIQUE || stage == t->last_stage)
-			put_step(w, NULL, t, stage);
+			put_step(w, nullptr, t, stage);
 	json_close(w->o, ']');
 	if (t->has_critic && t->last_stage > STAGE_CRITIQUE)
 		put_step(w, "critique_only", t, STAGE_CRITIQUE);
@@ -121,7 +121,7 @@ static void put_paths(const struct report_writer *w, struct profile_totals *t)
 	qsort(t->path, (size_t)t->n_path, sizeof(*t->path), by_frequency);
 	json_open(w->o, "paths", '[');
 	for (const struct path_totals *p = t->path; p < t->path + t->n_path; p++) {
-		json_open(w->o, NULL, '{');
+		json_open(w->o, nullptr, '{');
 		json_put_str(w->o, "path", p->path);
 		json_put_int(w->o, "wrong", p->n_wrong);
 		json_put_int(w->o, "released", p->n_released);
@@ -154,7 +154,7 @@ static void put_criteria(const struct report_writer *w, const struct profile_tot
 	json_close(w->o, '}');
 	json_open(w->o, "criteria", '[');
 	for (int i = 0; i < criteria->n; i++) {
-		json_open(w->o, NULL, '{');
+		json_open(w->o, nullptr, '{');
 		json_put_str(w->o, "name", criteria->item[i].name);
 		json_put_int(w->o, "judged", t->criterion[i].n_judged);
 		json_put_int(w->o, "first", t->criterion[i].n_met[FIRST_DRAFT]);
@@ -170,7 +170,7 @@ static void put_profile(const struct report_writer *w, const struct profile *pro
 {
 	const struct tally *final = &t->step[FINAL_STAGE].tally;
 
-	json_open(w->o, NULL, '{');
+	json_open(w->o, nullptr, '{');
 	json_put_str(w->o, "name", profile->name);
 	json_put_int(w->o, "rows", final->n);
 	json_put_int(w->o, "labelled", final->n_scored);
@@ -235,7 +235,7 @@ static void put_findings(const struct report_writer *w, const struct change_tall
 
 static void put_comparison(const struct report_writer *w, int i, const struct profile_totals *t)
 {
-	json_open(w->o, NULL, '{');
+	json_open(w->o, nullptr, '{');
 	json_put_str(w->o, "baseline", w->e->profile[0]->name);
 	json_put_str(w->o, "candidate", w->e->profile[i]->name);
 	json_put_int(w->o, "n_pairs", t->from_first.n);
@@ -263,7 +263,7 @@ const char *totals_exceeded_option(const struct eval *e, const struct profile_to
 {
 	if (exceeds(e, t, WRONG))
 		return exceeds(e, t, REVIEWED) ? "--max-wrong and --max-reviews" : "--max-wrong";
-	return exceeds(e, t, REVIEWED) ? "--max-reviews" : NULL;
+	return exceeds(e, t, REVIEWED) ? "--max-reviews" : nullptr;
 }
 
 static void put_gate(const struct report_writer *w, const struct profile_totals *t, enum measure m)
@@ -289,11 +289,11 @@ struct str totals_json(const struct eval *e, struct profile_totals *totals)
 
 	for (int i = 0; i < n; i++)
 		w.has_critic |= totals[i].has_critic;
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "input", str_c(e->input_name));
 	json_put_int(&o, "labelled", e->n_labelled);
 	json_put_usd(&o, "spent_usd", e->budget.spent_micro_usd);
-	json_put_bool(&o, "is_simulated", e->ctx->settings.simulator_url != NULL);
+	json_put_bool(&o, "is_simulated", e->ctx->settings.simulator_url != nullptr);
 	if (e->judge)
 		json_put_str(&o, "judge", e->judge->id);
 	json_open(&o, "profiles", '[');

@@ -77,7 +77,7 @@ static void open_input(struct session *s)
 static void check_paths(struct eval *e)
 {
 	const struct file_eval_options *o = e->options;
-	const char *suffix = o->out_path ? strrchr(o->out_path, '.') : NULL;
+	const char *suffix = o->out_path ? strrchr(o->out_path, '.') : nullptr;
 
 	if (!o->out_path)
 		return;
@@ -207,7 +207,7 @@ static int evaluate(struct context *ctx, void *session)
 
 	prepare(s);
 
-	struct sheet *sheet = e->options->out_path ? sheet_new(e) : NULL;
+	struct sheet *sheet = e->options->out_path ? sheet_new(e) : nullptr;
 	struct profile_totals *totals =
 		arena_array(ctx->a, struct profile_totals, e->options->n_profile);
 	const int of_calls = make_calls(e);

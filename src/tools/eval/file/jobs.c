@@ -59,7 +59,7 @@ static void add_file(struct digest *key, const char *path)
 	struct stat status;
 	char block[BUFSIZ];
 	size_t n;
-	FILE *file = stat(path, &status) == 0 && S_ISREG(status.st_mode) ? fopen(path, "re") : NULL;
+	FILE *file = stat(path, &status) == 0 && S_ISREG(status.st_mode) ? fopen(path, "re") : nullptr;
 
 	while (file && (n = fread(block, 1, sizeof(block), file)) > 0)
 		digest_bytes(key, (struct str){block, n});
@@ -146,7 +146,7 @@ static void plan(struct runner *r)
 {
 	struct eval *e = r->e;
 	struct eval_row **row = rows_shuffled(e);
-	struct version *known = NULL;
+	struct version *known = nullptr;
 
 	r->pending = arena_array(e->ctx->a, struct pending, e->n_row * e->options->n_profile);
 	for (int64_t i = 0; i < e->n_row; i++) {
@@ -200,7 +200,7 @@ static void report_unfinished(struct runner *r, struct arena *a, const struct pe
 			      const struct finish *finish)
 {
 	const struct str why =
-		stop_reason_explain(a, finish->reason, str_c(NULL), finish->cap, false);
+		stop_reason_explain(a, finish->reason, str_c(nullptr), finish->cap, false);
 
 	if (r->n_unfinished++ >= UNFINISHED_PRINTED_MAX)
 		return;
@@ -271,6 +271,6 @@ int jobs_run(struct eval *e)
 		r.pending[i].job->record->is_claimed = r.pending[i].has_ended;
 	for (int i = 0; result.tier_warning && i < e->ctx->settings.n_model; i++)
 		if (result.tier_warning[i].p)
-			terminal_error(NULL, 0, "warning", result.tier_warning[i].p);
+			terminal_error(nullptr, 0, "warning", result.tier_warning[i].p);
 	return result.exit_status;
 }

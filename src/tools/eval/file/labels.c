@@ -21,12 +21,12 @@ static bool holds_columns(struct str key)
 static struct str column_below(struct str column, struct str key)
 {
 	if (!column.n)
-		return str_c(NULL);
+		return str_c(nullptr);
 	if (column_is_alike(column, key))
 		return STR_OF("");
 	if (column.n > key.n + 1 && column.p[key.n] == '.' && column_is_in(column, key))
 		return str_sub(column, key.n + 1, column.n);
-	return holds_columns(key) ? column : str_c(NULL);
+	return holds_columns(key) ? column : str_c(nullptr);
 }
 
 /* Gets member or item @i. The key of an item is its index, which is written into @digits. */
@@ -79,13 +79,13 @@ static void put_without(struct json_out *o, const char *name, const struct json 
 			n_below += below[n_below].n > 0;
 		}
 		if (is_label && is_list)
-			json_put_null(o, NULL);
+			json_put_null(o, nullptr);
 		if (is_label)
 			continue;
 		if (n_below && json_size(value)) {
-			put_without(o, is_list ? NULL : key.p, value, below, n_below);
+			put_without(o, is_list ? nullptr : key.p, value, below, n_below);
 		} else {
-			json_put_raw(o, is_list ? NULL : key.p, STR_OF(""));
+			json_put_raw(o, is_list ? nullptr : key.p, STR_OF(""));
 			json_print(value, o->buf);
 		}
 	}
@@ -99,7 +99,7 @@ struct str labels_remove(const struct eval *e, struct arena *a, const struct jso
 
 	for (int i = 0; i < e->options->n_expect; i++)
 		column[i] = e->column[i].expect.column;
-	put_without(&(struct json_out){.buf = &text}, NULL, row, column, e->options->n_expect);
+	put_without(&(struct json_out){.buf = &text}, nullptr, row, column, e->options->n_expect);
 	return arena_take(a, &text);
 }
 
@@ -117,10 +117,10 @@ struct json *row_object(struct eval *e, const struct eval_row *row)
 {
 	struct arena *a = arena_new();
 	const struct str text = line_file_get(&e->spool, a, row->text);
-	struct json *object = NULL;
+	struct json *object = nullptr;
 
-	if (text.n && json_read_exact(text, &object, NULL) != JSON_OK)
-		object = NULL;
+	if (text.n && json_read_exact(text, &object, nullptr) != JSON_OK)
+		object = nullptr;
 	arena_free(a);
 	line_file_check(e->ctx, &e->spool);
 	return object;
@@ -131,7 +131,7 @@ void labels_survey(struct eval *e, const struct json *row)
 	for (struct label_column *c = e->column; c < e->column + e->options->n_expect; c++) {
 		const struct json *cell = find_cell(row, c->expect.column);
 
-		c->is_found |= cell != NULL;
+		c->is_found |= cell != nullptr;
 		if (json_kind(cell) == JSON_STRING)
 			notation_learn(&c->notation, json_str(cell));
 	}
@@ -140,12 +140,12 @@ void labels_survey(struct eval *e, const struct json *row)
 const struct comparable **labels_of_one(struct eval *e, struct arena *a, const struct eval_row *row)
 {
 	const struct comparable **label = arena_array(a, typeof(*label), e->options->n_expect);
-	struct json *object = e->options->n_expect ? row_object(e, row) : NULL;
+	struct json *object = e->options->n_expect ? row_object(e, row) : nullptr;
 
 	for (int i = 0; i < e->options->n_expect; i++) {
 		const struct json *cell = find_cell(object, e->column[i].expect.column);
 
-		label[i] = cell ? comparable_of_label(a, cell, &e->column[i].notation) : NULL;
+		label[i] = cell ? comparable_of_label(a, cell, &e->column[i].notation) : nullptr;
 	}
 	json_free(object);
 	return label;

@@ -22,7 +22,7 @@ void line_file_close(struct line_file *spool)
 {
 	if (spool->file)
 		fclose(spool->file);
-	spool->file = NULL;
+	spool->file = nullptr;
 }
 
 /* A line is one write, so that it survives a kill, and two commands can append to one file. */
@@ -49,7 +49,7 @@ struct str line_file_get(struct line_file *spool, struct arena *a, struct span s
 	if (n == span.n)
 		return (struct str){line, (size_t)n};
 	spool->error = n < 0 ? errno : EIO;
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 void line_file_check(struct context *ctx, const struct line_file *spool)

@@ -24,7 +24,7 @@ static bool is_code(const struct comparable *c)
 static bool has_doubtful_unit(const struct comparable *c)
 {
 	static const char *const common[] = {"%",   "USD", "EUR", "GBP", "JPY", "CHF",
-					     "CAD", "AUD", "CNY", "INR", NULL};
+					     "CAD", "AUD", "CNY", "INR", nullptr};
 
 	return c->unit.p && str_among(c->unit, common) < 0 && str_find(c->text, c->unit, 0) >= 0;
 }
@@ -107,7 +107,7 @@ struct pairing {
 static bool items_match(const struct pairing *p, int of_label, int of_actual)
 {
 	return label_matches(p->a, &p->label->child[of_label], &p->actual->child[of_actual],
-			     str_c(NULL), NULL);
+			     str_c(nullptr), nullptr);
 }
 
 static bool find_partner(struct pairing *p, int item)

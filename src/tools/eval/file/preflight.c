@@ -142,7 +142,7 @@ void preflight_profiles(struct eval *e)
 static bool is_spreadsheet_error(struct str text)
 {
 	static const char *const errors[] = {"#N/A",   "#REF!", "#VALUE!",	     "#DIV/0!",
-					     "#NAME?", "#NUM!", CELL_WITHOUT_RESULT, NULL};
+					     "#NAME?", "#NUM!", CELL_WITHOUT_RESULT, nullptr};
 
 	return str_among(text, errors) >= 0;
 }
@@ -153,13 +153,13 @@ static const char *conflict_in_group(struct eval *e, struct arena *a, const stru
 	while ((row = row->next_in_group)) {
 		const struct comparable *other = labels_of_one(e, a, row)[column];
 
-		if (other && !label_matches(a, label, other, str_c(NULL), NULL) &&
+		if (other && !label_matches(a, label, other, str_c(nullptr), nullptr) &&
 		    !str_eq(label->folded, other->folded))
 			return arena_printf(a, "differs from that of row %lld in the same group",
 					    (long long)row->no)
 				.p;
 	}
-	return NULL;
+	return nullptr;
 }
 
 struct checking {
@@ -181,7 +181,7 @@ static void check_label(struct eval *e, struct arena *a, const struct eval_row *
 	const char *why = is_spreadsheet_error(label->text)
 				  ? "is the error of a formula"
 				  : conflict_in_group(e, a, row, column, label);
-	const struct profile *objector = NULL;
+	const struct profile *objector = nullptr;
 	bool is_allowed = false;
 
 	for (int i = 0; i < e->options->n_profile && (objector || !why); i++) {
@@ -234,7 +234,7 @@ void preflight_labels(struct eval *e)
 		for (int i = 0; i < e->options->n_expect; i++) {
 			if (label[i])
 				check_label(e, a, row, i, label[i], &checking);
-			row->is_labelled |= label[i] != NULL;
+			row->is_labelled |= label[i] != nullptr;
 		}
 		e->n_labelled += row->is_labelled;
 		arena_free(a);

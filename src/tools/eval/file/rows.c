@@ -64,8 +64,8 @@ static uint64_t hash_of(struct str text)
 static struct str remove_labels(void *reader, struct arena *a, const struct file_row *read)
 {
 	struct reader *r = reader;
-	struct json *object = NULL;
-	const bool is_object = json_read_exact(read->text, &object, NULL) == JSON_OK &&
+	struct json *object = nullptr;
+	const bool is_object = json_read_exact(read->text, &object, nullptr) == JSON_OK &&
 			       json_kind(object) == JSON_OBJECT;
 	const struct str rest = is_object ? labels_remove(r->e, a, object) : read->text;
 
@@ -166,7 +166,7 @@ static void draw_sample(struct reader *r)
 	struct eval_row **row = rows_shuffled(r->e);
 
 	for (int64_t i = r->e->options->n_sample; i < r->e->n_row; i++)
-		row[i]->job = NULL;
+		row[i]->job = nullptr;
 }
 
 /* ---- the pass of a profile ---- */
@@ -190,7 +190,7 @@ static void reject(struct reader *r, struct eval_row *row, const char *error, co
 			       why->text);
 	else if (r->n_invalid == INVALID_PRINTED_MAX)
 		terminal_error(
-			NULL, 0, e->input_name,
+			nullptr, 0, e->input_name,
 			"more rows are invalid; `draftmill try --dry-run --verbose` lists them");
 	r->n_invalid++;
 }
@@ -200,7 +200,7 @@ static void reject(struct reader *r, struct eval_row *row, const char *error, co
 static struct str for_profile(struct arena *a, struct str message, const struct profile *profile)
 {
 	static const char *const keys[] = {"profile", "profile_version", "profile_arm", "not_after",
-					   NULL};
+					   nullptr};
 
 	if (!str_has(message, "\"profile") && !str_has(message, "\"not_after\"") &&
 	    !str_has(message, "\"specversion\""))
@@ -259,7 +259,7 @@ static void mark_history(struct reader *r)
 
 	for (int64_t no = 0; r->past_dates && no < r->n_numbers; no++) {
 		struct row_job *job =
-			r->by_no[no] && r->by_no[no]->job ? &r->by_no[no]->job[r->profile] : NULL;
+			r->by_no[no] && r->by_no[no]->job ? &r->by_no[no]->job[r->profile] : nullptr;
 
 		if (!job || job->state != JOB_VALID)
 			continue;
@@ -282,7 +282,7 @@ static int read_lines(struct context *ctx, void *reader)
 	enum jobfile_result got;
 	struct err why;
 
-	while ((got = jobfile_next(r->file, NULL, &line)) != JOBFILE_END) {
+	while ((got = jobfile_next(r->file, nullptr, &line)) != JOBFILE_END) {
 		if (got == JOBFILE_REFUSED || got == JOBFILE_IO_ERROR)
 			context_fail(ctx, got == JOBFILE_REFUSED ? EXIT_DATA : EXIT_IO,
 				     "%s%s%s: %s", name, line.row_no ? ":" : "",
@@ -290,7 +290,7 @@ static int read_lines(struct context *ctx, void *reader)
 				     line.why.text);
 		if (got == JOBFILE_NOTE && r->is_survey) {
 			progress_clear(&ctx->progress);
-			terminal_error(NULL, 0, name, line.why.text);
+			terminal_error(nullptr, 0, name, line.why.text);
 		}
 		if (got == JOBFILE_NOTE || got == JOBFILE_HIDDEN)
 			continue;
@@ -313,7 +313,7 @@ void rows_read(struct eval *e)
 		draw_sample(&r);
 	r.is_survey = false;
 	for (; r.profile < e->options->n_profile; r.profile++) {
-		r.past_dates = NULL;
+		r.past_dates = nullptr;
 		read_file(&r);
 		mark_history(&r);
 	}

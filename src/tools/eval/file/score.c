@@ -28,15 +28,15 @@ static bool score_output(const struct scoring *s, const struct json *output, str
 	struct err unused;
 	bool is_right = true;
 
-	out->mismatches = NULL;
-	out->output = NULL;
+	out->mismatches = nullptr;
+	out->output = nullptr;
 	out->value = arena_array(s->a, struct str, n_column);
 	if (!output || !json_tree_of(s->a, output, &tree, &unused))
 		return false;
 	out->output = tree.root;
 
 	const struct value_schema *described =
-		s->schema ? schema_describe(s->a, s->schema, tree.root) : NULL;
+		s->schema ? schema_describe(s->a, s->schema, tree.root) : nullptr;
 
 	for (int i = 0; i < n_column; i++) {
 		const struct label_column *c = &s->e->column[i];
@@ -81,7 +81,7 @@ static void score_record(const struct scoring *s, const struct eval_row *row,
 
 		if (i == 0 || stage->draft_no != stage[-1].draft_no)
 			is_right = score_output(
-				s, stage->draft_no < 0 ? NULL : record->output[stage->draft_no],
+				s, stage->draft_no < 0 ? nullptr : record->output[stage->draft_no],
 				out);
 		out->stage[i] = (struct result){.is_scored = row->is_labelled,
 						.is_right = row->is_labelled && is_right,
@@ -90,7 +90,7 @@ static void score_record(const struct scoring *s, const struct eval_row *row,
 	}
 	out->judged = out->stage[FINAL_STAGE];
 	out->stop_reason = record->stop_reason;
-	out->is_read_in_parts = record->excerpts.p != NULL;
+	out->is_read_in_parts = record->excerpts.p != nullptr;
 }
 
 const struct scored_row *score_row(struct eval *e, struct arena *a, const struct eval_row *row)

@@ -90,9 +90,9 @@ static void add_values(struct sheet *s, struct arena *a, const struct json *obje
 static void read_values(struct sheet *s, struct arena *a, const struct eval_row *row,
 			struct str *cell)
 {
-	struct json *whole = row_object(s->e, row), *rest = NULL;
+	struct json *whole = row_object(s->e, row), *rest = nullptr;
 
-	if (whole && json_read_exact(labels_remove(s->e, a, whole), &rest, NULL) == JSON_OK)
+	if (whole && json_read_exact(labels_remove(s->e, a, whole), &rest, nullptr) == JSON_OK)
 		add_values(s, a, rest, cell);
 	json_free(rest);
 	json_free(whole);
@@ -103,7 +103,7 @@ void sheet_note(struct sheet *s, const struct eval_row *row, const struct scored
 	struct arena *a = arena_new();
 	enum row_verdict worst = ROW_FILTERED;
 
-	read_values(s, a, row, NULL);
+	read_values(s, a, row, nullptr);
 	for (int i = 0; i < s->e->options->n_profile; i++)
 		worst = MIN(worst, verdict_of(&scored->job[i]));
 	s->worst[s->n_noted++] = (uint8_t)worst;
@@ -161,7 +161,7 @@ static struct str breaking_step(struct sheet *s, struct arena *a, const struct s
 	     verdict[FIRST_DRAFT] && verdict[FINAL_DRAFT] && i < s->e->options->criteria.n; i++)
 		if (verdict[FIRST_DRAFT][i].is_met && !verdict[FINAL_DRAFT][i].is_met)
 			return STR_OF("repairs or refinements");
-	return str_c(NULL);
+	return str_c(nullptr);
 }
 
 static struct str what_is_wrong(struct sheet *s, struct arena *a, const struct scored_job *job)
@@ -184,7 +184,7 @@ static struct str readable(struct arena *a, const struct profile *profile,
 	struct buf text = BUF(SIZE_MAX / 2);
 
 	if (!output || profile->schema)
-		return output ? output->json : str_c(NULL);
+		return output ? output->json : str_c(nullptr);
 	JSON_FOR_CHILDREN(field, output) {
 		buf_puts(&text, text.n ? "\n\n" : "");
 		buf_str(&text, field->text);
@@ -201,10 +201,10 @@ static void put_job(struct sheet *s, struct arena *a, const struct row_job *own,
 	put(s, breaking_step(s, a, job));
 	put(s, own->state == JOB_INVALID ? line_file_get(&s->e->spool, a, own->message)
 					 : what_is_wrong(s, a, job));
-	put(s, str_c(job->state == SCORE_FINISHED ? stop_reason_names[job->stop_reason] : NULL));
+	put(s, str_c(job->state == SCORE_FINISHED ? stop_reason_names[job->stop_reason] : nullptr));
 	for (int i = 0; i < s->e->options->criteria.n; i++) {
 		put(s, str_c(!verdict ? "" : verdict[i].is_met ? "yes" : "no"));
-		put(s, verdict ? verdict[i].reason : str_c(NULL));
+		put(s, verdict ? verdict[i].reason : str_c(nullptr));
 	}
 	put(s, readable(a, own->profile, job->output));
 }
@@ -220,9 +220,9 @@ static void put_row(struct sheet *s, struct arena *a, const struct eval_row *row
 	for (int i = 0; i < s->n_input; i++)
 		put(s, cell[i]);
 	for (int k = 0; k < o->n_expect; k++) {
-		put(s, scored->label[k] ? scored->label[k]->text : str_c(NULL));
+		put(s, scored->label[k] ? scored->label[k]->text : str_c(nullptr));
 		for (int i = 0; i < o->n_profile; i++)
-			put(s, scored->job[i].value ? scored->job[i].value[k] : str_c(NULL));
+			put(s, scored->job[i].value ? scored->job[i].value[k] : str_c(nullptr));
 	}
 	for (int i = 0; i < o->n_profile; i++)
 		put_job(s, a, &row->job[i], &scored->job[i]);
@@ -249,7 +249,7 @@ bool sheet_write(struct sheet *s)
 	FILE *file = fopen(e->options->out_path, "we");
 
 	if (file)
-		write_line(s, NULL, file);
+		write_line(s, nullptr, file);
 	for (enum row_verdict worst = ROW_WRONG; file && worst <= ROW_FILTERED; worst++)
 		for (int64_t i = 0; i < e->n_row; i++)
 			if (s->worst[i] == worst)

@@ -99,13 +99,13 @@ struct str stages_record(struct arena *a, const struct stages *stages,
 	struct json_out o = {.buf = &text};
 	bool is_written[LOOP_DRAFTS] = {false};
 
-	json_open(&o, NULL, '{');
+	json_open(&o, nullptr, '{');
 	json_put_str(&o, "stop_reason", str_c(stop_reason_names[last->finish.reason]));
 	json_put_str(&o, "day", h->job->today);
 	json_put_optional(&o, "excerpts", excerpts_json(a, &h->job->spec));
 	json_open(&o, "stages", '[');
 	for (const struct stage_end *s = stages->stage; s < stages->stage + stages->n; s++) {
-		json_open(&o, NULL, '{');
+		json_open(&o, nullptr, '{');
 		json_put_int(&o, "draft_no", s->draft_no);
 		json_put_bool(&o, "is_released", s->is_released);
 		json_put_int(&o, "micro_usd", s->micro_usd);

@@ -44,7 +44,7 @@ static void put_table(struct terminal *term, struct arena *a, const struct json 
 	findings_put_heading(term, width, "Profile", metrics_of(json_item(profiles, 0), is_judged));
 	for (size_t i = 0; i < json_size(profiles); i++) {
 		const struct json *profile = json_item(profiles, i);
-		const struct json *comparison = i ? json_item(comparisons, i - 1) : NULL;
+		const struct json *comparison = i ? json_item(comparisons, i - 1) : nullptr;
 
 		findings_put_side(term, width, member_str(profile, "name"),
 				  metrics_of(profile, is_judged), "value");
@@ -88,7 +88,7 @@ static void put_notes(struct terminal *term, const struct json *report)
 			{"unfinished",
 			 "*The figures of {name} leave out {unfinished,#unfinished row},* so they "
 			 "may lack the harder ones.\n"},
-			{NULL}};
+			{nullptr}};
 
 		for (size_t k = 0; notes[k][0]; k++)
 			if (member_int(json_item(profiles, i), notes[k][0]) > 0)
