@@ -221,7 +221,7 @@ local: ## run PostgreSQL, Apache Kafka, a worker and a simulated model until Ctr
 
 format: ## format the C files with clang-format, and the Python files with Black
 	scripts/install-packages --check
-	find src include tests -name '*.[ch]' -exec clang-format -i {} +
+	find src include tests -name '*.[ch]' -exec clang-format-22 -i {} +
 	scripts/checks/python --write
 
 # Users keep passwords and exports in config/, so only the files on a list are installed. The list is
@@ -280,7 +280,7 @@ FIND_TEST_C  = find tests -name '*.c' ! -path 'tests/data/*'
 IN_PARALLEL  = xargs -P $(shell nproc)
 SYNTAX_CHECK = $(IN_PARALLEL) -n 16 clang-22 $(LINT_FLAGS) -Werror -fsyntax-only
 lint:
-	$(Q)find src include tests -name '*.[ch]' -exec clang-format --dry-run -Werror {} +
+	$(Q)find src include tests -name '*.[ch]' -exec clang-format-22 --dry-run -Werror {} +
 	$(Q){ printf '%s\n' $(SOURCE_C); $(FIND_TEST_C) | scripts/support/drop-exempt; } | \
 		$(IN_PARALLEL) -I {} clang-tidy-22 --quiet {} -- $(LINT_FLAGS) -fno-caret-diagnostics
 	$(Q)$(FIND_TEST_C) | $(SYNTAX_CHECK)

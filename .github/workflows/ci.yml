@@ -52,8 +52,8 @@ jobs:
         with:
           persist-credentials: false
 
-      # Debian 12 has the reference clang-format and the oldest libraries that we support. The image
-      # gcc:16 is Debian 13, and setup-python has builds only for Ubuntu, so conda-forge provides both.
+      # Debian 12 has the oldest libraries that we support. The image gcc:16 is Debian 13, and
+      # setup-python has builds only for Ubuntu, so conda-forge provides both.
       - name: Install GCC 16 and Python
         run: |
           create="/usr/share/miniconda/bin/conda create --yes --quiet --override-channels -c conda-forge"

@@ -74,9 +74,9 @@ struct str filter_drops_json(struct arena *a, const struct input *, struct filte
  * FILTER_DROP: all rows are dropped. FILTER_HIDDEN: all are hidden, and none opts out. After
  * FILTER_DROP and FILTER_INVALID, *why has a column as its place. */
 [[nodiscard]] enum filter_verdict filter_rows(struct arena *scratch, const struct input *,
-				const struct filter_survey *, struct input_row *, int n_row,
-				struct filter_drops *, struct filter_findings *,
-				struct err *why);
+					      const struct filter_survey *, struct input_row *,
+					      int n_row, struct filter_drops *,
+					      struct filter_findings *, struct err *why);
 
 /* Whether a row was dropped, but only by conditions that record the sending. */
 bool filter_is_only_marked(const struct input *, const struct filter_findings *);

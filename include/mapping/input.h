@@ -147,8 +147,9 @@ struct input_row {
  *	DEAD_conflict       the rows disagree about a value outside the lists
  *	DEAD_too_large      the message is over MESSAGE_BYTES_MAX
  */
-[[nodiscard]] enum dead_reason input_job(struct arena *a, const struct input *, const struct input_row *,
-			   int n_row, struct str *message, struct err *err);
+[[nodiscard]] enum dead_reason input_job(struct arena *a, const struct input *,
+					 const struct input_row *, int n_row, struct str *message,
+					 struct err *err);
 
 /* Returns @message in @a with the items that came from grouped rows sorted, for comparing two jobs.
  * Releases before 0.5.0 submitted this form, so the sort order must never change. */

@@ -98,8 +98,8 @@ struct mapping_result {
 /* Maps one event. The message is allocated in @a. Unless the verdict is MAPPING_JOB, *err says why
  * the event is skipped or invalid. */
 [[nodiscard]] enum mapping_verdict mapping_apply(struct arena *a, const struct mapping *,
-				   const struct mapping_input *, struct mapping_result *out,
-				   struct err *err);
+						 const struct mapping_input *,
+						 struct mapping_result *out, struct err *err);
 
 /* Whether the mapping follows any rows. Unless `follow` is set, it follows only keyed events in
  * Debezium's envelope, and only if @profile, which may be NULL, sends emails about their rows. */

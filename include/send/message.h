@@ -19,8 +19,8 @@ struct mail {
 
 /* Writes the message in @a. Its Message-ID is @key at the domain of its sender. Returns false if an
  * address cannot be written; *err does not quote it. */
-[[nodiscard]] bool message_write(struct arena *a, const struct email *, struct str key, struct mail *out,
-		   struct err *err);
+[[nodiscard]] bool message_write(struct arena *a, const struct email *, struct str key,
+				 struct mail *out, struct err *err);
 
 /* Writes GMime's name and version, for `draftmill --version`. */
 void message_library(struct buf *out);

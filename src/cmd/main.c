@@ -220,7 +220,8 @@ static int run(int argc, char **argv)
 		return ui_serve_submit(word[1]);
 	int n_words;
 	const bool is_help_command = strcmp(*word, "help") == 0; /* as in `draftmill help submit` */
-	const struct command *command = is_help_command ? command_named(word + 1, &n_words) : nullptr;
+	const struct command *command =
+		is_help_command ? command_named(word + 1, &n_words) : nullptr;
 	char help[] = "--help";
 
 	if (command)

@@ -136,16 +136,16 @@ static int run(struct context *ctx, const struct arguments *args)
 
 	if (budget && !usd_read(str_c(budget), &micro_usd))
 		context_fail(ctx, EXIT_USAGE, "--budget: expected US dollars, such as 120 or 0.50");
-	const struct rerun_options rerun = {.batch = command_value(args, "batch"),
-					    .reason = command_value(args, "reason"),
-					    .source = command_value(args, "source"),
-					    .budget_micro_usd =
-						    budget ? arena_int(ctx->a, micro_usd).p : nullptr,
-					    .includes_started = command_value(args, "started"),
-					    .from_scratch = command_value(args, "from-scratch"),
-					    .is_dry_run = command_value(args, "dry-run"),
-					    .waits = !command_value(args, "no-wait"),
-					    .rejected = report_rejected};
+	const struct rerun_options rerun = {
+		.batch = command_value(args, "batch"),
+		.reason = command_value(args, "reason"),
+		.source = command_value(args, "source"),
+		.budget_micro_usd = budget ? arena_int(ctx->a, micro_usd).p : nullptr,
+		.includes_started = command_value(args, "started"),
+		.from_scratch = command_value(args, "from-scratch"),
+		.is_dry_run = command_value(args, "dry-run"),
+		.waits = !command_value(args, "no-wait"),
+		.rejected = report_rejected};
 	const struct json *result;
 	const int status = rerun_run(ctx, &rerun, &result);
 

@@ -105,7 +105,8 @@ static void count_support(struct format_column *c)
 	for (int i = c->n_cell - 1; i >= 0; i--) {
 		const struct readings read =
 			convention_read(a, &spec, c->format, c->cell[i], &context);
-		const bool needs_format = !reading_of(a, spec, str_c(nullptr), c->cell[i], &context).p;
+		const bool needs_format =
+			!reading_of(a, spec, str_c(nullptr), c->cell[i], &context).p;
 
 		if (is_numeric(c->type) ? read.only < 0 && !read.is_ambiguous : !needs_format)
 			continue;

@@ -43,7 +43,8 @@ bool filter_bound_is_day(struct str bound, int *days)
 
 bool filter_counts_days(const struct predicate *p)
 {
-	return filter_bound_is_day(p->at_least, nullptr) || filter_bound_is_day(p->at_most, nullptr);
+	return filter_bound_is_day(p->at_least, nullptr) ||
+	       filter_bound_is_day(p->at_most, nullptr);
 }
 
 static struct str bound_on_day(struct arena *a, struct str bound, struct str today)

@@ -152,7 +152,8 @@ static bool find_among(struct mapper *m, const struct binding *b, bool is_droppe
 		if (row->is_dropped != is_dropped)
 			continue;
 		const struct json *value = mapper_value(m, row->object, b->from);
-		const struct str content = m->n_row > 1 ? mapper_content(m, b, value) : str_c(nullptr);
+		const struct str content =
+			m->n_row > 1 ? mapper_content(m, b, value) : str_c(nullptr);
 
 		if (first.p && content.p && !str_eq(first, content) &&
 		    !means_the_same(m, b, first_row, row))
@@ -462,7 +463,8 @@ static struct str item_of_row(struct mapper *m, const struct binding *first, con
 	if (is_object)
 		json_open(&o, nullptr, '{');
 	for (int i = 0; i < first->list->n_member; i++) {
-		const struct json *value = is_read[i] ? mapper_value(m, row, first[i].from) : nullptr;
+		const struct json *value =
+			is_read[i] ? mapper_value(m, row, first[i].from) : nullptr;
 
 		if (!mapper_content(m, &first[i], if_readable(m, &first[i], value)).p)
 			continue;
@@ -676,5 +678,6 @@ struct str input_sort_items(struct arena *a, const struct input *input, struct s
 	json_free(m.doc);
 	const struct str sorted = arena_take(a, &text);
 
-	return message_with_members(a, message, (const char *const[]){"variables", nullptr}, &sorted);
+	return message_with_members(a, message, (const char *const[]){"variables", nullptr},
+				    &sorted);
 }

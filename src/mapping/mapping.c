@@ -295,7 +295,8 @@ static bool describes_change(struct str pointer)
 /* An id with anything else, such as a position in the log, identifies one change of a row. */
 static bool identifies_row(struct str pointer)
 {
-	static const char *const tables[] = {"/source/db", "/source/schema", "/source/table", nullptr};
+	static const char *const tables[] = {"/source/db", "/source/schema", "/source/table",
+					     nullptr};
 
 	return str_starts(pointer, "/after/") || str_among(pointer, tables) >= 0;
 }

@@ -56,7 +56,8 @@ struct str opt_out_recipients(struct arena *a, const struct profile *profile, st
 	struct search search = {a, .lines = BUF(MESSAGE_BYTES_MAX)};
 	struct str to = profile->send ? profile->send->to : str_c(nullptr);
 	struct placeholder placeholder;
-	const enum dead_reason unused = job_read(a, &(struct record){.value = message}, job, nullptr);
+	const enum dead_reason unused =
+		job_read(a, &(struct record){.value = message}, job, nullptr);
 
 	(void)unused;
 	variables_select(a, job, profile);

@@ -35,7 +35,8 @@ static struct str visible_values(struct arena *a, struct revision revision)
 	struct variable *sorted = arena_array(a, struct variable, n_variable);
 	uint8_t *sha = arena_alloc(a, SHA_BYTES);
 
-	digest_bytes(digest, spec->task.p == revision.profile->task.p ? str_c(nullptr) : spec->task);
+	digest_bytes(digest,
+		     spec->task.p == revision.profile->task.p ? str_c(nullptr) : spec->task);
 	digest_bytes(digest, spec->locale.p ? spec->locale : STR_OF("en"));
 	add_texts(digest, spec->constraint, spec->n_constraint);
 	for (int i = 0; i < spec->n_source; i++) {

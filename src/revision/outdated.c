@@ -113,10 +113,10 @@ static bool set_prose(struct comparison *c, struct str message)
 {
 	static const char *const keys[] = {"task", "sources", "draft", nullptr};
 	struct message old = {0}, new = {0};
-	const bool is_read =
-		message_read(c->a, &(struct record){.value = message}, &new, nullptr) == DEAD_NONE &&
-		message_read(c->a, &(struct record){.value = c->before->payload}, &old, nullptr) ==
-			DEAD_NONE;
+	const bool is_read = message_read(c->a, &(struct record){.value = message}, &new,
+					  nullptr) == DEAD_NONE &&
+			     message_read(c->a, &(struct record){.value = c->before->payload}, &old,
+					  nullptr) == DEAD_NONE;
 
 	for (const char *const *key = keys; is_read && *key; key++) {
 		const struct str value = json_of(c->a, json_get(new.body, *key));
@@ -204,7 +204,8 @@ static struct str replacement_of(const struct comparison *c, const struct job_va
 	const struct str new = value_in(c->after, old->typed.name);
 
 	if (unreadable.p) /* "742.99 net" is no amount, but the price is still the same */
-		return has_value_unlike(c, unreadable, STR_OF(""), old) ? str_c(nullptr) : unreadable;
+		return has_value_unlike(c, unreadable, STR_OF(""), old) ? str_c(nullptr)
+									: unreadable;
 	for (int i = 0; old->item >= 0 && i < c->after->n_variable; i++) {
 		const struct job_variable *other = &c->after->variable[i];
 
@@ -212,7 +213,8 @@ static struct str replacement_of(const struct comparison *c, const struct job_va
 		    has_moved_to(c, old, other->item))
 			return str_c(nullptr);
 	}
-	return str_eq(text_fold(c->a, old->typed.value), text_fold(c->a, new)) ? str_c(nullptr) : new;
+	return str_eq(text_fold(c->a, old->typed.value), text_fold(c->a, new)) ? str_c(nullptr)
+									       : new;
 }
 
 /* ---- what the draft states ---- */
@@ -364,9 +366,9 @@ static enum staleness compare(struct comparison *c, struct str payload,
 			      const struct profile *profile, struct str message)
 {
 	/* The record's headers may have carried the id. */
-	const struct str own =
-		message_with_members(c->a, payload, (const char *const[]){"id", KEPT_MEMBER, nullptr},
-				     (const struct str[]){json_quote(c->a, c->old.job->id), {0}});
+	const struct str own = message_with_members(
+		c->a, payload, (const char *const[]){"id", KEPT_MEMBER, nullptr},
+		(const struct str[]){json_quote(c->a, c->old.job->id), {0}});
 	uint8_t before[SHA_BYTES], after[SHA_BYTES];
 
 	c->before = c->after = revision_bind(c->a, c->old.profile, own, c->old.job->today);

@@ -46,8 +46,8 @@ static const char *literal_toward(struct arena *a, const struct addrinfo *relay)
 		return nullptr;
 	const bool is_found = connect(fd, relay->ai_addr, relay->ai_addrlen) == 0 &&
 			      getsockname(fd, (struct sockaddr *)&own, &n) == 0 &&
-			      getnameinfo((struct sockaddr *)&own, n, text, sizeof(text), nullptr, 0,
-					  NI_NUMERICHOST) == 0;
+			      getnameinfo((struct sockaddr *)&own, n, text, sizeof(text), nullptr,
+					  0, NI_NUMERICHOST) == 0;
 
 	close(fd);
 	if (!is_found)

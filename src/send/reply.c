@@ -92,7 +92,8 @@ struct smtp_result reply_refusal(struct arena *a, enum smtp_step step, struct st
 bool reply_asks_for_oauth(struct str reply)
 {
 	static const char *const oauth_words[] = {"oauth", "basic auth", "modern auth", nullptr};
-	static const char *const account_words[] = {"incorrect", "expired", "account locked", nullptr};
+	static const char *const account_words[] = {"incorrect", "expired", "account locked",
+						    nullptr};
 	struct arena *a = arena_new();
 	const struct str words = own_words(a, reply);
 	const bool asks =

@@ -345,7 +345,8 @@ static enum status load_profile(struct sender *s, struct str sha, const struct p
 		version = arena_alloc(s->arena, sizeof(*version));
 		*version = (struct version){
 			arena_str(s->arena, sha),
-			json.p ? profile_read(s->arena, json, &(struct diagnostics){.n = 0}) : nullptr,
+			json.p ? profile_read(s->arena, json, &(struct diagnostics){.n = 0})
+			       : nullptr,
 			s->versions};
 		s->versions = version;
 	}

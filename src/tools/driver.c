@@ -451,17 +451,18 @@ struct driver_result driver_run(struct context *ctx, const struct driver_options
 	struct str *tier_warning = nullptr;
 	struct tracer *tracer = tracer_open(d.reactor, &ctx->settings, nullptr);
 	const struct observer observers[] = {{&call_observer, &d}, tracer_observer(tracer), {}};
-	const struct runs_config config = {.reactor = d.reactor,
-					   .settings = &ctx->settings,
-					   .profiles = ctx->profiles,
-					   .trail = trail_open(d.reactor, nullptr, &trail_events, &d),
-					   .local_budget = options->budget,
-					   .cluster = "",
-					   .is_trial = true,
-					   .hooks = &hooks,
-					   .owner = &d,
-					   .observers = observers,
-					   .tracer = tracer};
+	const struct runs_config config = {
+		.reactor = d.reactor,
+		.settings = &ctx->settings,
+		.profiles = ctx->profiles,
+		.trail = trail_open(d.reactor, nullptr, &trail_events, &d),
+		.local_budget = options->budget,
+		.cluster = "",
+		.is_trial = true,
+		.hooks = &hooks,
+		.owner = &d,
+		.observers = observers,
+		.tracer = tracer};
 
 	trail_start(config.trail, 1);
 	enum status status = runs_new(&config, &d.runs, &ctx->err);

@@ -6,7 +6,8 @@
 /* Invalid profile files must not prevent a retirement, so their errors are ignored. */
 static bool is_in_files(const struct context *ctx, struct str version)
 {
-	struct profiles *profiles = profiles_open(&ctx->settings, nullptr, &(struct diagnostics){0});
+	struct profiles *profiles =
+		profiles_open(&ctx->settings, nullptr, &(struct diagnostics){0});
 	uint8_t sha[SHA_BYTES];
 	const bool is_found =
 		profiles && hex_read(version, sha, SHA_BYTES) && profiles_version(profiles, sha);

@@ -189,7 +189,8 @@ static struct differences find_differences(struct ui_request *req, const struct 
 	compare(&all, str_c(tr(req, "Task", nullptr)), old->task, new->task);
 	compare(&all, str_c(tr(req, "Constraints", nullptr)), constraints_of(req, old),
 		constraints_of(req, new));
-	compare(&all, str_c(tr(req, "Sources", nullptr)), sources_of(req, old), sources_of(req, new));
+	compare(&all, str_c(tr(req, "Sources", nullptr)), sources_of(req, old),
+		sources_of(req, new));
 	return all;
 }
 

@@ -223,7 +223,8 @@ static void put_hint(struct row *row, const struct schema *declared)
 
 static void put_box(const struct form *f, const struct place *place)
 {
-	const struct schema *schema = place->control == CONTROL_TEXT ? place->shape->schema : nullptr;
+	const struct schema *schema =
+		place->control == CONTROL_TEXT ? place->shape->schema : nullptr;
 	const bool is_short = schema ? schema->format.p || schema->pattern ||
 					       schema->max_length <= LINE_CHARACTERS_MAX
 				     : place->control == CONTROL_NUMBER;

@@ -80,7 +80,8 @@ static const char *read_key(struct reader *r, const struct json_node *node, stru
 	const struct str key = is_untouched(entered, node->key, true) ? node->key : entered;
 
 	if (str_row(key, used, n))
-		*r->error = tr(r->tree.req, "The key “{key}” is used twice.", "key", key.p, nullptr);
+		*r->error =
+			tr(r->tree.req, "The key “{key}” is used twice.", "key", key.p, nullptr);
 	return unique_key(r, key, used, n);
 }
 
@@ -197,7 +198,8 @@ void form_list_values(struct ui_request *req, struct buf *out)
 		job_view_load(req, request_number(req, "job_no", INT64_MAX), &view) ? view.profile
 										    : &unknown;
 	const char *ignored;
-	const struct answer text = answer_of_json(req->a, nullptr, form_read(req, profile, &ignored));
+	const struct answer text =
+		answer_of_json(req->a, nullptr, form_read(req, profile, &ignored));
 	const struct value_tree tree = values_describe(req, profile, values_root(&text));
 
 	for (const struct json_node *node = tree.root; node < tree.root + tree.root->size; node++) {
@@ -217,6 +219,7 @@ struct answer form_blank(struct ui_request *req, const struct profile *profile)
 {
 	struct buf json = BUF(PAGE_BYTES_MAX);
 
-	controls_put_blank(req->a, &(struct json_out){.buf = &json}, nullptr, profile->schema, nullptr);
+	controls_put_blank(req->a, &(struct json_out){.buf = &json}, nullptr, profile->schema,
+			   nullptr);
 	return answer_of_json(req->a, profile->schema, arena_take(req->a, &json));
 }

@@ -65,9 +65,10 @@ static const char *with_place(const struct search *s, const char *fault,
 		const char *id = arena_str(req->a, found.source->id).p;
 		const char *page = arena_int(req->a, found.first_page).p;
 
-		place = found.first_page ? tr(req, "The quoted words are on page {page} of {id}.",
-					      "page", page, "id", id, nullptr)
-					 : tr(req, "The quoted words are in {id}.", "id", id, nullptr);
+		place = found.first_page
+				? tr(req, "The quoted words are on page {page} of {id}.", "page",
+				     page, "id", id, nullptr)
+				: tr(req, "The quoted words are in {id}.", "id", id, nullptr);
 		json_put_str(&req->data, "found_link",
 			     arena_printf(req->a, "/source?job=%s&no=%d&page=%s&at=%lld",
 					  s->view->job_no,
@@ -111,7 +112,8 @@ void items_show(struct ui_request *req, const struct job_view *view, struct sour
 				  with_place(&s, tr(req, "The job has no such source.", nullptr),
 					     find(&s, ALL_SOURCES, 0)));
 	} else if (found.source) {
-		const char *fault = page > 0 ? sources_page_fault(req, found.source, page) : nullptr;
+		const char *fault =
+			page > 0 ? sources_page_fault(req, found.source, page) : nullptr;
 
 		if (item->names->page.p && (page < 0 || (!page && found.first_page)))
 			fault = tr(req, "The item names no valid page.", nullptr);

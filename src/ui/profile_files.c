@@ -14,7 +14,8 @@ struct profiles *request_profiles(struct ui_request *req, const char *name, cons
 	if (profiles && (!name || profiles_named(profiles, str_c(name), &errors.first)))
 		return profiles;
 	profiles_free(profiles);
-	*error = tr(req, "The profile cannot be used: {reason}", "reason", errors.first.text, nullptr);
+	*error = tr(req, "The profile cannot be used: {reason}", "reason", errors.first.text,
+		    nullptr);
 	return nullptr;
 }
 

@@ -239,7 +239,8 @@ void proposal_put_verdict(struct ui_request *req, const struct job_view *view,
 	for (int i = 0; i < edit->checks.n; i++) {
 		if (i && failed[i].check == failed[i - 1].check)
 			continue; /* the form has the schema's other violations */
-		request_put(req, nullptr, job_view_check_message(req, view, &edit->text, &failed[i]));
+		request_put(req, nullptr,
+			    job_view_check_message(req, view, &edit->text, &failed[i]));
 		n_failed++;
 	}
 	if (edit->fatal_error)

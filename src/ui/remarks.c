@@ -179,8 +179,9 @@ static void put_links(struct layout *l, const struct remark *remark)
 static void put_remark(struct layout *l, const struct remark *remark)
 {
 	struct json_out *out = &l->req->data;
-	const struct json_node *node =
-		l->tree.root && remark->span.n ? json_node_at(l->tree.root, remark->span.at) : nullptr;
+	const struct json_node *node = l->tree.root && remark->span.n
+					       ? json_node_at(l->tree.root, remark->span.at)
+					       : nullptr;
 	const struct span quoted =
 		node ? span_overlap(remark->span,
 				    (struct span){node->span.at, (int64_t)node->text.n})

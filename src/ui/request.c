@@ -356,7 +356,8 @@ void request_page(struct ui_request *req, int status, const char *template, cons
 	request_put(req, "version", req->ui->version.p);
 	request_put(req, "user", req->reviewer);
 	json_put_bool(&req->data, "is_operator", req->is_operator);
-	json_put_bool(&req->data, "is_simulated", req->ui->setup.settings->simulator_url != nullptr);
+	json_put_bool(&req->data, "is_simulated",
+		      req->ui->setup.settings->simulator_url != nullptr);
 	json_put_bool(&req->data, "is_form_refused", status == HTTP_UNPROCESSABLE);
 	request_put(req, "token", access_token(req));
 	put_navigation(req);

@@ -238,7 +238,8 @@ const char *sources_page_fault(struct ui_request *req, const struct source *sour
 		return tr(req, "This source has no pages.", nullptr);
 	if (source_pages(source, page, page).at >= 0)
 		return nullptr;
-	return tr(req, "This source has no page {page}.", "page", arena_int(req->a, page).p, nullptr);
+	return tr(req, "This source has no page {page}.", "page", arena_int(req->a, page).p,
+		  nullptr);
 }
 
 /* ---- claims ---- */

@@ -174,7 +174,8 @@ const char *stakes_state_cause(struct ui_request *req, const struct job_view *vi
 		doubt = tr(req, "A two-digit year was read as more than 20 years ahead.", nullptr);
 		break;
 	case STAKES_BY_passed_deadline:
-		doubt = tr(req, "A deadline had already passed when the job was submitted.", nullptr);
+		doubt = tr(req, "A deadline had already passed when the job was submitted.",
+			   nullptr);
 		break;
 	}
 	if (!cause.name.p)

@@ -25,10 +25,7 @@
 enum { RUNNING_MAX = 3, NOTES_MAX = 100 };
 
 /* The switches of struct submit_options that an upload can set. */
-#define SWITCH(member)                                                                             \
-	{                                                                                          \
-#member, offsetof(struct submit_options, member)                                   \
-	}
+#define SWITCH(member) {#member, offsetof(struct submit_options, member)}
 static const struct {
 	const char *name;
 	size_t offset;
@@ -122,8 +119,9 @@ bool submit_in_process(struct ui_request *req, const struct submit_options *opti
 	struct buf output = BUF(PAGE_BYTES_MAX);
 	const enum status status = run_child(req, write_call(req, options), input, &output, err);
 	struct str rows = arena_take(req->a, &output), line;
-	const struct json *answer =
-		status == ST_OK && str_part(&rows, "\n", &line) ? request_parse(req, line) : nullptr;
+	const struct json *answer = status == ST_OK && str_part(&rows, "\n", &line)
+					    ? request_parse(req, line)
+					    : nullptr;
 
 	*result = (struct submit_result){.status = (int)member_int(answer, "status"),
 					 .counts = json_get(answer, "counts"),

@@ -217,8 +217,8 @@ static void take_request(struct client *c)
 	free(length);
 	if (c->n_in < n_head + n_body && n_body <= MAX_BODY_BYTES) {
 		if (c->n_in == n_head && header_is(c->head, "Expect", "100-continue")) {
-			uv_buf_t buf = uv_buf_init(
-				(char *)(uintptr_t) "HTTP/1.1 100 Continue\r\n\r\n", 25);
+			uv_buf_t buf =
+				uv_buf_init((char *)(uintptr_t)"HTTP/1.1 100 Continue\r\n\r\n", 25);
 
 			uv_try_write((uv_stream_t *)&c->tcp, &buf, 1);
 		}

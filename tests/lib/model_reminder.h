@@ -231,8 +231,8 @@ static char *deadline_after(const struct sim_job *c, const char *prefix)
 static const char *refined_ending(const struct sim_job *c, enum ending defect)
 {
 	const bool is_stubborn = c->scenario == STUBBORN || c->scenario == NAGGING;
-	static const enum ending next[N_ENDINGS] = {
-		[E_REPROACH] = E_INVENTED_FEE, [E_INVENTED_FEE] = E_THREAT};
+	static const enum ending next[N_ENDINGS] = {[E_REPROACH] = E_INVENTED_FEE,
+						    [E_INVENTED_FEE] = E_THREAT};
 
 	return c->reminder->ending[is_stubborn ? next[defect] : E_POLITE];
 }

@@ -93,7 +93,7 @@ static unsigned respond_to_all(struct fuzz *f, const struct edit_case *e,
 static void edits_change_only_their_spans(struct fuzz *f)
 {
 	static const char *const words[] = {"ab", "abab", "届きます。", "e\u0301",
-					    "😀",  ".",	  ",",		"-"};
+					    "😀", ".",	  ",",		"-"};
 	static const char *const gaps[] = {"",	   " ",	   " ",	   "  ",  "\n",
 					   "\r\n", "\n\n", "\n- ", "\n・"};
 	static const struct str edits[] = {STR("Q"), STR("Z\nZ"), STR("猫"), STR(""), {NULL, 0}};

@@ -244,7 +244,7 @@ static struct document {
 	const char *name;
 	struct str text;
 	struct document *next;
-} * documents;
+} *documents;
 
 void assert_golden_file(const char *golden_path, struct str got)
 {

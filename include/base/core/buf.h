@@ -22,10 +22,7 @@ struct buf {
 	bool full;     /* a write was dropped */
 };
 
-#define BUF(max_bytes)                                                                             \
-	{                                                                                          \
-		nullptr, 0, 0, (max_bytes), false                                                     \
-	}
+#define BUF(max_bytes) {nullptr, 0, 0, (max_bytes), false}
 
 void buf_init(struct buf *, size_t max_bytes);
 void buf_release(struct buf *); /* frees the memory; the buffer stays usable, with its limit */

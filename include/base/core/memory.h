@@ -23,7 +23,7 @@ static inline void *mem_must(void *memory)
 #define mem_grow(array, n, cap)                                                                    \
 	do {                                                                                       \
 		if ((n) == (cap)) {                                                                \
-			(cap) = (cap) ? (cap)*2 : 16;                                              \
+			(cap) = (cap) ? (cap) * 2 : 16;                                            \
 			(array) = mem_must(realloc((array), (size_t)(cap) * sizeof(*(array))));    \
 		}                                                                                  \
 	} while (0)

@@ -22,10 +22,7 @@ struct span {
 };
 
 /* Both build a str from a string literal. STR is an initializer, and STR_OF an expression. */
-#define STR(literal)                                                                               \
-	{                                                                                          \
-		(literal), sizeof(literal) - 1                                                     \
-	}
+#define STR(literal) {(literal), sizeof(literal) - 1}
 #define STR_OF(literal) ((struct str)STR(literal))
 /* Use it as printf("%.*s", STR_ARG(s)). */
 #define STR_ARG(s) (int)(s).n, (s).p ? (s).p : ""

@@ -51,14 +51,15 @@ struct json *json_or_null(struct str text);
 enum { JSON_VALUES_MAX = 10000 };
 
 /* Like json_read(), with the limit. */
-[[nodiscard]] enum json_error json_read_untrusted(struct str text, struct json **out, struct err *err);
+[[nodiscard]] enum json_error json_read_untrusted(struct str text, struct json **out,
+						  struct err *err);
 /* Reads the value at the start of @text. *n is its length, including surrounding whitespace. */
 [[nodiscard]] enum json_error json_read_first(struct str text, struct json **out, size_t *n,
-				struct err *err);
+					      struct err *err);
 /* Also accepts numbers that are too large, as JSON_DOUBLE. Read them with json_number() only. */
 [[nodiscard]] enum json_error json_read_exact(struct str text, struct json **out, struct err *err);
 [[nodiscard]] enum json_error json_read_first_exact(struct str text, struct json **out, size_t *n,
-				      struct err *err);
+						    struct err *err);
 
 void json_free(struct json *root); /* accepts NULL */
 

@@ -41,13 +41,13 @@ struct json_tree {
 
 /* Copies @value into @a. Numbers keep their digits. Returns false if it exceeds a limit above. */
 [[nodiscard]] bool json_tree_of(struct arena *a, const struct json *value, struct json_tree *out,
-		  struct err *err);
+				struct err *err);
 /* The same for untrusted text, which is read with json_read_exact(). */
 [[nodiscard]] bool json_tree_read(struct arena *a, struct str json, struct json_tree *out,
-		    struct err *err);
+				  struct err *err);
 /* The same with another limit, for a schema, which is deeper than its values. */
-[[nodiscard]] bool json_tree_read_deep(struct arena *a, struct str json, int depth_max, struct json_tree *out,
-			 struct err *err);
+[[nodiscard]] bool json_tree_read_deep(struct arena *a, struct str json, int depth_max,
+				       struct json_tree *out, struct err *err);
 
 static inline bool json_node_is_container(const struct json_node *node)
 {

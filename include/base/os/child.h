@@ -45,7 +45,6 @@ enum status child_run(const struct child_options *, struct buf *out, struct err 
 /* Runs the command on the file @input, or on no input if that is -1, and waits for it. It needs no
  * event loop, has no time limit, and ignores the exit status, since a command may report a partial
  * success. ST_DOWN: it exceeded the limit of @out, or printed nothing; @err has its last error. */
-enum status child_filter(const struct child_options *, int input, struct buf *out,
-			 struct err *err);
+enum status child_filter(const struct child_options *, int input, struct buf *out, struct err *err);
 
 #endif

@@ -13,8 +13,7 @@ enum { FILE_BYTES_MAX = 1 << 20 };
 
 /* Reads at most FILE_BYTES_MAX into @a, and adds a NUL. Does not block on a pipe without a writer,
  * because a running worker reads files too. ST_INVALID: @err is "PATH: reason; fix". */
-enum status file_read(struct arena *a, const char *path, struct str *out,
-		      struct err *err);
+enum status file_read(struct arena *a, const char *path, struct str *out, struct err *err);
 
 /* Like file_read(), for a file that was found and not named. The file, and each symbolic link that
  * leads to it, must belong to the user, to root or to the owner of this program, all of whom can
@@ -27,8 +26,7 @@ enum status file_read_trusted(struct arena *a, const char *path, const char *fix
 FILE *file_temporary(void);
 
 /* @mode is passed to fopen(). ST_DOWN: @err is "PATH: reason". */
-enum status file_write(const char *path, const char *mode, struct str text,
-		       struct err *err);
+enum status file_write(const char *path, const char *mode, struct str text, struct err *err);
 
 /* Creates a directory and its missing parents. ST_DOWN: @err is "PATH: reason". */
 enum status file_make_directory(const char *path, struct err *err);

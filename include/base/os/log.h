@@ -22,20 +22,12 @@ struct log_field {
 };
 
 /* Build a field from a C string, a struct str, or an integer. */
-#define L_STR(k, c)                                                                                \
-	(struct log_field)                                                                         \
-	{                                                                                          \
-		(k), LOG_STRING, str_c(c), 0                                                       \
-	}
-#define L_STRN(k, s)                                                                               \
-	(struct log_field)                                                                         \
-	{                                                                                          \
-		(k), LOG_STRING, (s), 0                                                            \
-	}
+#define L_STR(k, c) (struct log_field){(k), LOG_STRING, str_c(c), 0}
+#define L_STRN(k, s) (struct log_field){(k), LOG_STRING, (s), 0}
 #define L_INT(k, n)                                                                                \
 	(struct log_field)                                                                         \
 	{                                                                                          \
-		(k), LOG_INTEGER, {nullptr, 0}, (n)                                                   \
+		(k), LOG_INTEGER, {nullptr, 0}, (n)                                                \
 	}
 /* A struct str that is left out if it is absent. */
 #define L_OPTIONAL(k, s) ((struct log_field){(k), LOG_OPTIONAL, (s), 0})
@@ -43,7 +35,7 @@ struct log_field {
 #define L_USD(k, n)                                                                                \
 	(struct log_field)                                                                         \
 	{                                                                                          \
-		(k), LOG_MICRO_USD, {nullptr, 0}, (n)                                                 \
+		(k), LOG_MICRO_USD, {nullptr, 0}, (n)                                              \
 	}
 
 /* Lines below @level are not written. The default is LOG_INFO. */

@@ -27,8 +27,7 @@ enum regex_result { REGEX_NOT_FOUND, REGEX_FOUND, REGEX_UNDECIDED };
 
 /* Compiles a pattern in PCRE2's dialect, where \d, \w and \b are Unicode-aware. The result is
  * allocated in @a. ST_INVALID: @err describes the syntax error and its byte offset. */
-enum status regex_compile(struct arena *a, struct str pattern, struct regex *out,
-			  struct err *err);
+enum status regex_compile(struct arena *a, struct str pattern, struct regex *out, struct err *err);
 
 /* The same in the dialect of JavaScript, where \d, \w and \b know only ASCII, and $ does not match
  * before a final line break. */
@@ -43,8 +42,8 @@ int64_t regex_work_for(size_t n_bytes);
  * cost from *work_left. REGEX_UNDECIDED: that was not enough, or PCRE2 hit a limit; see @why.
  * REGEX_FOUND: *match is the span of the match.
  */
-[[nodiscard]] enum regex_result regex_find(const struct regex *, struct str text, size_t from, int64_t *work_left,
-			     struct span *match, struct err *why);
+[[nodiscard]] enum regex_result regex_find(const struct regex *, struct str text, size_t from,
+					   int64_t *work_left, struct span *match, struct err *why);
 
 /*
  * Compiles a hard-coded pattern into @a; a syntax error is a bug. The pattern is anchored at the

@@ -31,7 +31,6 @@ enum status pending_text_read(struct arena *a, struct pg *, struct profiles *pro
  * (settings_topic_rank()), and sets *job_no to its number. Returns ST_INVALID if the job would be
  * too large. */
 enum status pending_text_store(struct arena *a, struct pg *, const struct pending_text *,
-			       struct kept *, int rank, int64_t *job_no,
-			       struct err *err);
+			       struct kept *, int rank, int64_t *job_no, struct err *err);
 
 #endif

@@ -100,8 +100,8 @@ extern const struct schema schema_anything;
 
 /* Compiles a schema into @a. Returns NULL if it is invalid or unsupported. *place is then the path
  * of the keyword within the schema (base/json/tree.h). */
-[[nodiscard]] const struct schema *schema_compile(struct arena *a, struct str json, struct str *place,
-				    struct err *err);
+[[nodiscard]] const struct schema *schema_compile(struct arena *a, struct str json,
+						  struct str *place, struct err *err);
 
 /* Whether a value satisfies the schema. It does not if finding out takes more than
  * SCHEMA_STEPS_MAX. schema_violations_of() says why it does not. */

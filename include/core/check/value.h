@@ -47,7 +47,8 @@ int value_spec_decimals(const struct value_spec *);
 /* Validates a declaration when its profile is loaded: each key must suit the type and have a valid
  * value, money needs a currency or a formula, and a datetime needs a zone. On failure, *key is the
  * offending key ("type" if another key is missing), and @err continues "KEY: ". */
-[[nodiscard]] bool value_spec_validate(const struct value_spec *, const char **key, struct err *err);
+[[nodiscard]] bool value_spec_validate(const struct value_spec *, const char **key,
+				       struct err *err);
 
 enum day_order { ORDER_UNKNOWN, ORDER_DAY_FIRST, ORDER_MONTH_FIRST };
 
@@ -78,7 +79,7 @@ bool value_format_swaps_iso(struct str format);
 /* Parses @raw, which is valid UTF-8, for a valid declaration. Sets every member of @out except its
  * name. The strings are allocated in @a, or point into @raw or the declaration. */
 [[nodiscard]] bool value_read(struct arena *a, const struct value_spec *, struct str raw,
-		const struct value_context *, struct variable *out, struct err *err);
+			      const struct value_context *, struct variable *out, struct err *err);
 
 /* Returns the number in @raw like variable.exact, or absent after setting *err. If @spec has a
  * numeric type, it says how the number is written, and its `min` is ignored. Otherwise it may be

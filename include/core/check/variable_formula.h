@@ -41,7 +41,8 @@ struct formula_result {
  * Returns false if the formula is wrong, or undefined for these values. A scope without any values
  * thus validates a formula. The error quotes no value.
  */
-[[nodiscard]] bool formula_compute(struct arena *a, const struct formula_scope *, const struct value_spec *spec,
-		     struct str currency, struct formula_result *out, struct err *err);
+[[nodiscard]] bool formula_compute(struct arena *a, const struct formula_scope *,
+				   const struct value_spec *spec, struct str currency,
+				   struct formula_result *out, struct err *err);
 
 #endif

@@ -43,7 +43,7 @@ struct email_addresses email_addresses(struct arena *a, const struct profile *, 
 /* Builds the email for the @output of a bound job, in @a. The profile must have `send`. Returns
  * false if no safe email can be built; *err then names the cause, but no value. */
 [[nodiscard]] bool email_compose(struct arena *a, const struct profile *, const struct job *,
-		   const struct answer *output, struct email *out, struct err *err);
+				 const struct answer *output, struct email *out, struct err *err);
 
 /* Returns plain @text as the paragraphs, line breaks and links of an email's HTML, in @a, but
  * without styles. @job, which may be NULL, tells where its `url` variables end. */
@@ -71,7 +71,7 @@ bool email_prints(const struct profile *, const struct job *, const struct job_v
 struct doubt;
 
 /* Like output_validate_job(), for the values that only the email has. */
-[[nodiscard]] enum dead_reason email_validate_job(const struct profile *, const struct job *, struct doubt *doubt,
-				    struct err *err);
+[[nodiscard]] enum dead_reason email_validate_job(const struct profile *, const struct job *,
+						  struct doubt *doubt, struct err *err);
 
 #endif

@@ -24,16 +24,17 @@ enum { GIVEN_ISSUES_MAX = 20 }; /* from the sender; each later round adds one */
 /* Parses the members `draft` and SUBMITTED_DRAFT_MEMBER of a message's @body into @a. Checks that
  * the issues have a draft to refer to, so parse them first. Errors are as for job_read(). */
 [[nodiscard]] enum dead_reason given_read(struct arena *a, const struct json *body, struct job *,
-			    struct err *err);
+					  struct err *err);
 
 /* Reads the draft as the profile needs it. For a typed one, it becomes one part, the JSON. Errors
  * are as for job_bind(). */
 [[nodiscard]] enum dead_reason given_select(struct arena *a, struct job *, const struct profile *,
-			      struct err *err);
+					    struct err *err);
 
 /* Checks that the draft has the profile's fields and no defect (job/output.h), and that each open
  * issue quotes it correctly. Errors are as for job_bind(). */
-[[nodiscard]] enum dead_reason given_bind(const struct job *, const struct profile *, struct err *err);
+[[nodiscard]] enum dead_reason given_bind(const struct job *, const struct profile *,
+					  struct err *err);
 
 /* Whether the job starts with a draft: a supplied one, a kept text or the standard text. */
 bool given_has_draft(const struct job *);

@@ -121,7 +121,7 @@ struct job {
  * the members that could be parsed.
  */
 [[nodiscard]] enum dead_reason job_read(struct arena *a, const struct record *, struct job *out,
-			  struct err *err);
+					struct err *err);
 
 /* Whether a job message may have a member with this key. */
 bool job_has_member(struct str key);
@@ -142,7 +142,7 @@ bool job_has_member(struct str key);
  *	DEAD_too_large        the job is too large to store, or to search for private values
  */
 [[nodiscard]] enum dead_reason job_bind(struct arena *a, struct job *, const struct profile *,
-			  struct err *err);
+					struct err *err);
 
 #define TODAY_VARIABLE "today"
 
@@ -156,7 +156,8 @@ void job_set_today(struct arena *a, struct job *, const struct profile *, struct
 
 /* Holds a bound job if its profile says so. Returns DEAD_missing_field if a held job has no batch.
  * This is not part of job_bind(), because commands that publish nothing ignore a hold. */
-[[nodiscard]] enum dead_reason job_settle_hold(struct job *, const struct profile *, struct err *err);
+[[nodiscard]] enum dead_reason job_settle_hold(struct job *, const struct profile *,
+					       struct err *err);
 
 /* Whether not_after leaves time for one more call with this discount: 26 hours for a provider
  * batch, which may take 24, and one hour for the flex tier. @now_ms is Unix time. */
@@ -179,7 +180,7 @@ struct stored_job {
 /* Rebuilds a bound job in @a, given its profile version. Values are not formatted again, so the job
  * looks as it did at intake. Its payload is absent. Returns false if it cannot be read. */
 [[nodiscard]] bool job_restore(struct arena *a, const struct stored_job *, const struct profile *,
-		 struct job *out, struct err *err);
+			       struct job *out, struct err *err);
 /* What a log says instead of that error, which may quote personal data. */
 #define JOB_UNREADABLE "this version of draftmill cannot read the stored job"
 

@@ -25,8 +25,8 @@ struct unwrapped {
 
 /* Parses a record's value, with or without framing and envelope. Errors are detected in the order
  * of DEAD_REASONS, and only the text of DEAD_duplicate_key quotes the record. */
-[[nodiscard]] enum dead_reason connect_unwrap(struct str value, size_t max_bytes, struct unwrapped *out,
-				struct err *err);
+[[nodiscard]] enum dead_reason connect_unwrap(struct str value, size_t max_bytes,
+					      struct unwrapped *out, struct err *err);
 
 /* Returns a member of an object, or the item of an array whose index @name is. Its value is NULL
  * if there is none. */
@@ -34,6 +34,7 @@ struct typed_json connect_child(struct typed_json parent, const char *name);
 
 /* Writes a value with its dates, times and decimals decoded. Fails if one of them is invalid, or
  * has an encoding that cannot be decoded. */
-[[nodiscard]] bool connect_put(struct json_out *, const char *key, struct typed_json, struct err *err);
+[[nodiscard]] bool connect_put(struct json_out *, const char *key, struct typed_json,
+			       struct err *err);
 
 #endif

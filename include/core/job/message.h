@@ -83,8 +83,8 @@ struct message {
 };
 
 /* Returns DEAD_NONE, or a dead letter reason with the details in *err. */
-[[nodiscard]] enum dead_reason message_read(struct arena *a, const struct record *, struct message *out,
-			      struct err *err);
+[[nodiscard]] enum dead_reason message_read(struct arena *a, const struct record *,
+					    struct message *out, struct err *err);
 
 /* Returns DEAD_too_large if a job that was sent with @n_bytes is over the limit, or else DEAD_NONE.
  * One that @is_pinned to a profile version may have the few members more that `submit` adds. */
@@ -97,8 +97,8 @@ bool message_has(const struct json *body, const char *key);
  * input in base/schema/field.h. Values are allocated in @a. Errors are as for message_read(); the
  * valid members are filled in even on failure. */
 [[nodiscard]] enum dead_reason message_read_members(struct arena *a, const struct field_row *rows,
-				      const struct node *body, void *base,
-				      struct err *err);
+						    const struct node *body, void *base,
+						    struct err *err);
 
 /* struct str: a job number of 1 to 19 digits. Messages carry it as a string, because many JSON
  * parsers round large integers. */

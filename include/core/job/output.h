@@ -85,13 +85,13 @@ struct doubt;
 /* Checks that the templates can be filled in safely with the job's values. Errors are as for
  * job_bind(), which calls it. An empty *doubt is set if a person must judge a value. */
 [[nodiscard]] enum dead_reason output_validate_job(const struct profile *, const struct job *,
-				     struct doubt *doubt, struct err *err);
+						   struct doubt *doubt, struct err *err);
 
 /* Every release passes this. It refuses a broken schema and raw HTML, and checks the job's values
  * again, now around @draft. That stops a draft that completes a link with a value, and a job that
  * an earlier version accepted. *err names the variable but not its value. */
-[[nodiscard]] bool output_may_release(const struct profile *, const struct job *, const struct answer *draft,
-			struct err *err);
+[[nodiscard]] bool output_may_release(const struct profile *, const struct job *,
+				      const struct answer *draft, struct err *err);
 
 /* Whether @text has a line break of any kind, or an encoded word (RFC 2047). */
 bool is_bad_subject(struct str text);

@@ -18,8 +18,8 @@
 [[nodiscard]] bool path_is_in_schema(const struct schema *, struct str path, struct err *err);
 
 /* The same for all paths and members that a check names. On failure, *key is the wrong one. */
-[[nodiscard]] bool check_fits_schema(const struct check *, const struct schema *schema_or_null, const char **key,
-		       struct err *err);
+[[nodiscard]] bool check_fits_schema(const struct check *, const struct schema *schema_or_null,
+				     const char **key, struct err *err);
 
 /* Whether the schema lets each item leave out its page, or set it to null. */
 bool evidence_page_may_be_null(const struct evidence_members *, const struct schema *);

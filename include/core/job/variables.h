@@ -92,14 +92,14 @@ bool declarations_have_person(const struct profile *);
 /* Validates the formula of @own, one of the profile's declarations, and lets it inherit privacy and
  * depends_on_today from its operands. Call it in the order of the declarations, with the profile's
  * arena. */
-[[nodiscard]] bool computed_declare(struct arena *a, const struct profile *, struct declaration *own,
-		      struct err *err);
+[[nodiscard]] bool computed_declare(struct arena *a, const struct profile *,
+				    struct declaration *own, struct err *err);
 
 enum variable_use { USE_IN_CHECK, USE_IN_CONDITION, USE_IN_TEMPLATE, USE_AS_DATA_SUBJECT };
 
 /* Whether the profile's declarations allow this use of the variable @name. If not, sets *err. */
 [[nodiscard]] bool declarations_allow(const struct profile *, struct str name, enum variable_use,
-			struct err *err);
+				      struct err *err);
 
 /*
  * Removes what the profile does not declare from job->originals and job->payload, lists it in

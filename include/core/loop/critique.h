@@ -81,7 +81,7 @@ void critique_read(struct arena *a, const struct profile *, const struct job *,
 /* Sets the accounts of a valid, stored critique of @draft from accounts_json(), in @a. Returns
  * false unless there is one for each derived figure. */
 [[nodiscard]] bool accounts_restore(struct arena *a, const struct draft *draft, struct str json,
-		      struct critique *);
+				    struct critique *);
 
 /* Sets figure_no, which is not stored, in @issue: the critique's own issues. */
 void accounts_mark_issues(const struct draft *, const struct critique *, struct issue *issue);

@@ -72,7 +72,6 @@ enum status prompt_check(struct str template_text, struct err *err);
 
 /* Validates prompts/LANGUAGE/rubric.txt, which must have five lines, "5: .." to "1: ..", each with
  * an example after "Example: " or "例: ". On ST_INVALID, *err names the line. */
-enum status prompt_check_rubric(struct str rubric, enum language language,
-				struct err *err);
+enum status prompt_check_rubric(struct str rubric, enum language language, struct err *err);
 
 #endif

@@ -187,7 +187,7 @@ struct part {
 struct criteria {
 	struct criterion {
 		struct str name, sentence;
-	} * item;
+	} *item;
 	int n;
 };
 

@@ -29,8 +29,8 @@ bool verdict_has_output(struct str verdict);
 
 /* Parses a record from the decisions topic, and sets *json to the decision as a JSON object in @a
  * and *job_no to its member "job_no". Errors are as for job_read(). */
-[[nodiscard]] enum dead_reason decision_read(struct arena *a, const struct record *, struct str *json,
-			       struct str *job_no, struct err *err);
+[[nodiscard]] enum dead_reason decision_read(struct arena *a, const struct record *,
+					     struct str *json, struct str *job_no, struct err *err);
 
 /* Rebuilds an answer from the columns `body` and `fields`. It borrows @body and is allocated in
  * @a. */
@@ -66,8 +66,9 @@ struct texts decision_override_names(struct arena *a, struct str override);
  * *refusal if it has a defect (job/output.h), fails a hard check that @override does not or may not
  * name, or has a figure that needs CONFIRMED_FIGURES. */
 [[nodiscard]] bool decision_check_edit(struct arena *a, const struct profile *, const struct job *,
-			 const struct answer *draft, const struct answer *edit, struct str override,
-			 struct str *figures, struct decision_refusal *refusal);
+				       const struct answer *draft, const struct answer *edit,
+				       struct str override, struct str *figures,
+				       struct decision_refusal *refusal);
 
 /* Renders the output of an approval or an edit in @a. Returns NULL and sets *refusal if the text
  * has a defect, or is an edit that decision_check_edit() refuses. Every way to decide a review ends

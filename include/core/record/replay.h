@@ -28,7 +28,6 @@ struct step_children {
  * the step, and has no personal data.
  */
 enum status replay_step(struct loop *, const struct step_row *, const struct step_children *,
-			const struct model *models, struct loop_output *out,
-			struct err *err);
+			const struct model *models, struct loop_output *out, struct err *err);
 
 #endif

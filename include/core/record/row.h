@@ -297,8 +297,8 @@ extern const struct table job_table, key_table, step_table, request_table, attem
 	erasure_table, bystander_table;
 
 /* Calls job_restore() with the columns of a row. */
-[[nodiscard]] bool job_load(struct arena *a, const struct job_row *, const struct profile *, struct job *out,
-	      struct err *err);
+[[nodiscard]] bool job_load(struct arena *a, const struct job_row *, const struct profile *,
+			    struct job *out, struct err *err);
 
 /* The reverse: the columns that follow from a bound job, borrowed or in @a. The caller adds where
  * and when the job arrived, and then calls job_row_seal(). */

@@ -37,8 +37,9 @@ extern const struct field_row critic_test_rows[];
 const char *critic_test_path(struct arena *a, const struct profiles *, const struct profile *);
 
 /* Reads a profile's test cases into @a. Returns false if errors were reported. */
-[[nodiscard]] bool critic_test_read(struct arena *a, const struct profiles *, const struct profile *,
-		      struct critic_test_case **out, int *n, struct diagnostics *);
+[[nodiscard]] bool critic_test_read(struct arena *a, const struct profiles *,
+				    const struct profile *, struct critic_test_case **out, int *n,
+				    struct diagnostics *);
 
 /* Returns the part of the draft's text in which *old is sought. That is one value of a typed draft
  * if *old begins with its path, as in "price: 49.9". The path is then removed from both strings. */
@@ -46,8 +47,8 @@ struct str critic_test_scope(const struct draft *, struct str *old, struct str *
 
 /* Replaces the first occurrence of @old in a field or a value of *draft, or else in its JSON. It is
  * then in @a and not checked. Returns false if there is none. */
-[[nodiscard]] bool critic_test_seed(struct arena *a, const struct profile *, struct draft *draft, struct str old,
-		      struct str new);
+[[nodiscard]] bool critic_test_seed(struct arena *a, const struct profile *, struct draft *draft,
+				    struct str old, struct str new);
 
 /* Whether the profile has no schema, or the draft satisfies it. No critic sees any other draft. */
 bool critic_test_fits(const struct profile *, const struct draft *);

@@ -60,16 +60,16 @@ struct job_line {
  * failure, the job has its id and its source unless those are wrong, and the profile is set if
  * it is known. */
 [[nodiscard]] enum dead_reason job_line_read(struct arena *a, const struct profiles *,
-			       const struct job_defaults *, struct str line, struct job_line *out,
-			       struct err *err);
+					     const struct job_defaults *, struct str line,
+					     struct job_line *out, struct err *err);
 
 /* Like job_line_read(), for the @message that was derived from the job @stored, whose profile
  * version has the JSON @profile_json. It also returns false if the models would now see a value
  * that was submitted as private. Of @stored, it reads what job_load() does, and the version.
  * @today is as in struct job_defaults. */
 [[nodiscard]] bool job_line_reread(struct arena *a, struct profiles *, const struct job_row *stored,
-		     struct str profile_json, struct str message, struct str today,
-		     struct job_line *out, struct err *err);
+				   struct str profile_json, struct str message, struct str today,
+				   struct job_line *out, struct err *err);
 
 /* Returns the row of a job that never passes through Kafka, with a new salt. It keeps the position
  * of the job that it was made from, and so its priority. The caller then calls job_row_seal(). */

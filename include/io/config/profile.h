@@ -14,6 +14,6 @@ extern const struct field_row profile_rows[];
 
 /* Parses stored JSON into @a and validates it like a file. Returns NULL after reporting errors. */
 [[nodiscard]] const struct profile *profile_read(struct arena *a, struct str canonical_json,
-				   struct diagnostics *);
+						 struct diagnostics *);
 
 #endif

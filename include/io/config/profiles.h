@@ -18,11 +18,11 @@ struct profiles;
  * names a profile, errors in any other profile are deferred until it is looked up. With "", the
  * errors in all profiles are deferred. */
 [[nodiscard]] struct profiles *profiles_open(const struct settings *, const char *only,
-			       struct diagnostics *);
+					     struct diagnostics *);
 /* Loads only the profile @name, from the text of a file that is not written yet. All arguments are
  * borrowed. Returns NULL if it has errors. */
 [[nodiscard]] struct profiles *profiles_of_text(const struct settings *, struct str name,
-				  struct str yaml);
+						struct str yaml);
 /* Returns a set without profiles, which borrows the settings. profiles_add() gives it the stored
  * version @json, as if a file had that: the whole profile or, if @arm is present, its next arm.
  * That returns ST_INVALID if the version cannot be read. */

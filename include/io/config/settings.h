@@ -115,8 +115,8 @@ extern const char settings_shipped[];
  * Environment variables can only configure providers and models that the file defines.
  * Returns false after reporting errors, in which case only `path` is valid in *out.
  */
-[[nodiscard]] bool settings_read(struct arena *a, const char *path, const struct flag *flag, int n_flag,
-		   struct settings *out, struct diagnostics *);
+[[nodiscard]] bool settings_read(struct arena *a, const char *path, const struct flag *flag,
+				 int n_flag, struct settings *out, struct diagnostics *);
 
 /* Returns the absolute path of the directory that contains the shipped config/: the top of the
  * source tree for a program that runs from its build/, and otherwise PREFIX/share/draftmill. */

@@ -30,8 +30,7 @@ struct commit_counts {
 	int64_t worker_id, n_commits, n_heartbeats;
 };
 /* Like epoch_check(), for a worker that was fenced. */
-enum status epoch_report_commits(struct pg *, const struct commit_counts *,
-				 struct err *err);
+enum status epoch_report_commits(struct pg *, const struct commit_counts *, struct err *err);
 
 /* Pauses and logs the batches that have unfinished jobs or are in the JSON array @unread. @ends is
  * the column epoch.topic_ends. Does nothing if another worker has done so for this epoch. */

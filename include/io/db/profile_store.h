@@ -12,8 +12,7 @@
 /* Stores the version if it is new, with @actor as its author, or the login if that is NULL. Call
  * this before a job refers to it. Returns ST_INVALID if the version is retired, and ST_DOWN on any
  * other error. */
-enum status profile_store(struct pg *, const struct profile *, const char *actor,
-			  struct err *err);
+enum status profile_store(struct pg *, const struct profile *, const char *actor, struct err *err);
 
 /* Fails in the same way, but stores nothing. */
 enum status profile_require_active(struct pg *, const struct profile *, struct err *err);

@@ -41,8 +41,8 @@ enum status query_job(struct pg *, const char *job_no, struct arena *a, struct j
 		      struct str *profile_json, struct err *err);
 
 /* Calls job_load() with a result of job_json() in SQL, to which `excerpts` may be added. */
-[[nodiscard]] bool query_load_job(struct arena *a, const struct json *stored, const struct profile *,
-		    struct job *out, struct err *err);
+[[nodiscard]] bool query_load_job(struct arena *a, const struct json *stored,
+				  const struct profile *, struct job *out, struct err *err);
 
 /* Returns a job's row in @a, as JSON for json_populate_record(). */
 const char *job_row_json(struct arena *a, const struct job_row *);

@@ -41,19 +41,16 @@ struct topic {
 };
 /* Describes a topic, except for its retention. A missing topic is not an error, and is not
  * created. */
-enum status cluster_topic(struct cluster *, const char *name, struct topic *out,
-			  struct err *err);
+enum status cluster_topic(struct cluster *, const char *name, struct topic *out, struct err *err);
 
 /* Creates the topic. If n_replicas is 0, it is set to three, or to the number of brokers if there
  * are fewer. */
-enum status cluster_create(struct cluster *, const char *name, struct topic *,
-			   struct err *err);
+enum status cluster_create(struct cluster *, const char *name, struct topic *, struct err *err);
 
 /* With a @retention_ms of -1, nothing expires. The topic keeps its other settings, and gets
  * @message_bytes_max only if it has no such limit of its own. */
 enum status cluster_set_retention(struct cluster *, const char *name, int64_t retention_ms,
-				  int64_t segment_ms, int message_bytes_max,
-				  struct err *err);
+				  int64_t segment_ms, int message_bytes_max, struct err *err);
 
 struct partition_end {
 	struct str topic;
@@ -76,7 +73,6 @@ enum status cluster_read(struct cluster *, const struct partition_end *, int n,
 			 struct err *err);
 
 /* Deletes the records in [low, end) of the partitions. See also kafka/segments.h. */
-enum status cluster_delete(struct cluster *, const struct partition_end *, int n,
-			   struct err *err);
+enum status cluster_delete(struct cluster *, const struct partition_end *, int n, struct err *err);
 
 #endif

@@ -29,8 +29,7 @@ enum status producer_open(struct reactor *, const char *brokers, const struct ka
  *	ST_INVALID  the record or the topic's name is too long; no report follows
  */
 enum status producer_send(struct producer *, struct str topic, struct str key, struct str value,
-			  const struct header *header, int n_header, void *cookie,
-			  struct err *err);
+			  const struct header *header, int n_header, void *cookie, struct err *err);
 
 int producer_queued(const struct producer *); /* records awaiting a delivery report */
 

@@ -31,8 +31,7 @@ enum status credential_check(const struct provider *, struct err *err);
 
 /* Reads a password once, into @out, which the caller wipes. It may contain spaces, unless it comes
  * from a command. Blocks, is thread-safe, and fails like credential_open(). */
-enum status credential_read_password(const struct key_source *, struct buf *out,
-				     struct err *err);
+enum status credential_read_password(const struct key_source *, struct buf *out, struct err *err);
 
 /* Adds a reference. Each reference needs a credential_close(), which accepts NULL. */
 struct credential *credential_ref(struct credential *);

@@ -34,7 +34,6 @@ enum status export_write(struct export *, FILE *out, struct err *err);
 /* For a caller that streams CSV. It adds only enough rows to name all columns, writes the header,
  * and then writes each row itself. ST_DOWN: too many columns, or a row is not JSON. */
 enum status export_write_header(struct export *, FILE *out, struct err *err);
-enum status export_write_row(const struct export *, struct str json, FILE *out,
-			     struct err *err);
+enum status export_write_row(const struct export *, struct str json, FILE *out, struct err *err);
 
 #endif

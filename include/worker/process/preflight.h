@@ -15,8 +15,7 @@ struct topic;
 /* Checks the tools and the database, so that a worker does not look healthy while it cannot finish
  * any job. Returns ST_DOWN if it cannot connect to the database, and ST_INVALID if the schema is
  * wrong or a tool fails its self-test. */
-enum status preflight_start(const struct settings *, const struct profiles *,
-			    struct err *err);
+enum status preflight_start(const struct settings *, const struct profiles *, struct err *err);
 
 /* Logs the warnings of preflight_options(), and each topic that is missing or not authorized.
  * Neither stops the worker, because an operator can fix them while it runs. */

@@ -182,8 +182,9 @@ static bool scan_number(struct scan *s)
 
 	if (is_int && (str_is(number, "-0") || str_to_int(number, INT64_MIN, INT64_MAX, &unused)))
 		return true;
-	const bool ok = s->any_number || (!is_int && number.n <= MAX_NUMBER_BYTES &&
-					  isfinite(strtod(memcpy(copy, number.p, number.n), nullptr)));
+	const bool ok =
+		s->any_number || (!is_int && number.n <= MAX_NUMBER_BYTES &&
+				  isfinite(strtod(memcpy(copy, number.p, number.n), nullptr)));
 	if (!ok || !decimal_read(number, &decimal))
 		return reject(s, from, "number out of range");
 	s->n_byte += number.n;

@@ -124,8 +124,9 @@ static void compare_items(struct buf *changes, const struct json_node *before,
 	const struct json_node *new = after + 1, *new_end = after + after->size;
 
 	while (old < old_end || new < new_end) {
-		struct json_change change = {old < old_end ? old : nullptr, new < new_end ? new : nullptr,
-					     after, new < new_end ? new->index : after->n_child};
+		struct json_change change = {old < old_end ? old : nullptr,
+					     new < new_end ? new : nullptr, after,
+					     new < new_end ? new->index : after->n_child};
 
 		if (change.before && change.after && !str_eq(old->json, new->json)) {
 			const int n_surplus =

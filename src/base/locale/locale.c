@@ -31,7 +31,7 @@ static const char *const scripts[] = {"arab", "cyrl", "deva", "guru", "hans",
 				      "hant", "jpan", "kore", "latn", nullptr};
 static const char *const continents[] = {"001", "150", "419", nullptr};
 /* A name is recognized in English, in the language itself, and in these languages. */
-static const char *const naming_languages[] = {"de", "es", "fr", "it", "ja", "ko",
+static const char *const naming_languages[] = {"de", "es", "fr", "it", "ja",   "ko",
 					       "nl", "pt", "ru", "zh", nullptr};
 
 /* A folded code or name, and the tag that it stands for. */
@@ -41,10 +41,7 @@ struct alias {
 	int order; /* of two equal keys, the earlier one wins */
 };
 
-#define ALIAS(key, tag)                                                                            \
-	{                                                                                          \
-		STR(key), (tag), 0                                                                 \
-	}
+#define ALIAS(key, tag) {STR(key), (tag), 0}
 
 /* Bibliographic and obsolete codes, and country codes that can mean only one language. */
 static const struct alias other_codes[] = {

@@ -59,7 +59,8 @@ static UResourceBundle *bundle_descend(UResourceBundle *bundle, struct str path,
 	UErrorCode error = U_ZERO_ERROR;
 
 	for (struct str key; bundle && str_part(&path, "/", &key);) {
-		UResourceBundle *child = ures_getByKey(bundle, arena_str(a, key).p, nullptr, &error);
+		UResourceBundle *child =
+			ures_getByKey(bundle, arena_str(a, key).p, nullptr, &error);
 
 		ures_close(bundle);
 		bundle = child;

@@ -15,8 +15,8 @@ enum { NUMERAL_MAX = 100, YEAR_FIRST = 1900, YEAR_LAST = 2099 };
 
 static struct str spell(struct loader *l, const UNumberFormat *f, double number)
 {
-	return loader_result(l,
-			     unum_formatDouble(f, number, l->text, UTF16_MAX, nullptr, IGNORE_ERROR));
+	return loader_result(
+		l, unum_formatDouble(f, number, l->text, UTF16_MAX, nullptr, IGNORE_ERROR));
 }
 
 /* Returns what @text has between @head and @tail, or "" unless it begins and ends with them. */

@@ -34,8 +34,8 @@ static bool read_integer(struct field_reader *r, const struct field_row *row,
 	if (node->kind == NODE_LITERAL && !field_is_json_integer(node))
 		return field_wrong_type(r);
 	if (node->kind == NODE_LITERAL && strpbrk(node->text.p, ".eE")) /* 2.0 or 2e3 */
-		return str_to_int(arena_printf(r->a, "%.0f", strtod(node->text.p, nullptr)), row->min,
-				  row->max, member);
+		return str_to_int(arena_printf(r->a, "%.0f", strtod(node->text.p, nullptr)),
+				  row->min, row->max, member);
 	return str_to_int(node->text, row->min, row->max, member);
 }
 
@@ -71,8 +71,10 @@ static struct node *write_scaled(struct arena *a, const struct field_row *row, c
 	return integer_node(a, *(const int64_t *)member);
 }
 
-const struct field_type as_integer = {"integer", LITERAL_KINDS, read_integer, write_integer, nullptr};
-const struct field_type as_decimal = {"decimal", LITERAL_KINDS, read_decimal, write_scaled, nullptr};
+const struct field_type as_integer = {"integer", LITERAL_KINDS, read_integer, write_integer,
+				      nullptr};
+const struct field_type as_decimal = {"decimal", LITERAL_KINDS, read_decimal, write_scaled,
+				      nullptr};
 const struct field_type as_date = {"date", LITERAL_KINDS, read_date, write_scaled,
 				   .syntax = "YYYY-MM-DD"};
 
@@ -116,7 +118,8 @@ static struct node *write_choice(struct arena *a, const struct field_row *row, c
 
 const struct field_type as_bool = {"boolean", LITERAL_KINDS, read_bool, write_bool, nullptr};
 const struct field_type as_flag = {"boolean", LITERAL_KINDS, read_bool, write_flag, nullptr};
-const struct field_type as_choice = {"string", FIELD_TEXT_KINDS, read_choice, write_choice, nullptr};
+const struct field_type as_choice = {"string", FIELD_TEXT_KINDS, read_choice, write_choice,
+				     nullptr};
 
 /* ---- strings ---- */
 
@@ -169,8 +172,10 @@ static bool read_name(struct field_reader *r, const struct field_row *row, const
 	       str_only(node->text, "abcdefghijklmnopqrstuvwxyz0123456789_-");
 }
 
-const struct field_type as_text = {"string", FIELD_TEXT_KINDS, read_text, field_write_text, nullptr};
-const struct field_type as_line = {"string", FIELD_TEXT_KINDS, read_line, field_write_text, nullptr};
+const struct field_type as_text = {"string", FIELD_TEXT_KINDS, read_text, field_write_text,
+				   nullptr};
+const struct field_type as_line = {"string", FIELD_TEXT_KINDS, read_line, field_write_text,
+				   nullptr};
 const struct field_type as_string = {"string", FIELD_TEXT_KINDS, read_string, nullptr, nullptr};
 const struct field_type as_name = {"name", FIELD_TEXT_KINDS, read_name, field_write_text,
 				   .syntax = "characters a-z 0-9 _ -"};

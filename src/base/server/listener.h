@@ -16,8 +16,7 @@ enum status listener_parse(const char *text, struct addrinfo **out, struct err *
  * ST_INVALID: the address is not allowed. ST_DOWN: it cannot be used now. */
 enum status listener_on_port(const char *text, bool allows_remote, int *fd, struct buf *url,
 			     struct err *err);
-enum status listener_on_path(const char *path, int *fd, struct buf *url,
-			     struct err *err);
+enum status listener_on_path(const char *path, int *fd, struct buf *url, struct err *err);
 
 /* The user id of the local peer of a connection, or -1. */
 int64_t listener_peer_user(int connection);

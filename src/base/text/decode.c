@@ -104,8 +104,8 @@ static struct str convert(struct decode *d, struct str in)
 
 	if (!d->converter && !(d->converter = open_converter(d->encoding, in)))
 		BUG("unsupported encoding '%s'", d->encoding);
-	ucnv_toUnicode(d->converter, &to, d->units + UNITS_MAX, &from, in.p + in.n, nullptr, in.n == 0,
-		       &error);
+	ucnv_toUnicode(d->converter, &to, d->units + UNITS_MAX, &from, in.p + in.n, nullptr,
+		       in.n == 0, &error);
 	d->done_bytes += from - in.p;
 	if (U_FAILURE(error))
 		record_invalid_byte(d);

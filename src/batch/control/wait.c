@@ -237,7 +237,8 @@ void wait_for_batch(struct context *ctx, struct wait *wait)
 			if (status == ST_OK)
 				wait_explain(wait);
 			else
-				terminal_error(nullptr, 0, "waiting for the database", ctx->err.text);
+				terminal_error(nullptr, 0, "waiting for the database",
+					       ctx->err.text);
 			quiet_since_mono_ms = now_mono_ms;
 			stall_ms = MIN(2 * stall_ms, LONG_STALL_MS);
 		}

@@ -31,8 +31,7 @@ bool array_may_begin(const struct buf *head, const struct rowfile_options *);
  * bracket, or to -1 if the file is something else. The caller checks ferror().
  *
  * ST_INVALID: the array is truncated or malformed, an envelope has several, or a row is endless. */
-enum status array_find(FILE *, const struct rowfile_options *, off_t *start,
-		       struct err *err);
+enum status array_find(FILE *, const struct rowfile_options *, off_t *start, struct err *err);
 
 /* Copies the next item to @out, which may become full. ROW_READ, ROW_END, or ROW_REFUSED if the
  * file is malformed here. */

@@ -276,8 +276,8 @@ static enum jobfile_result job_of_object(struct jobfile *j, const struct json *o
 {
 	struct input_row row = {object, .no = line->row_no, .is_hidden = is_hidden,
 				.date_orders = j->formats[j->file].date_orders};
-	const enum filter_verdict verdict = filter_rows(j->line_arena, line->input, nullptr, &row, 1,
-							&j->drops, &line->findings, &line->why);
+	const enum filter_verdict verdict = filter_rows(j->line_arena, line->input, nullptr, &row,
+							1, &j->drops, &line->findings, &line->why);
 	enum dead_reason reason = DEAD_out_of_range;
 
 	format_survey_add(&j->formats[j->file], j->line_arena, line->input, &row, 1);

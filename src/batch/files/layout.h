@@ -27,8 +27,7 @@ bool layout_may_be_shortened(int n_cells, int n_column);
  * @upper has the cells of the row directly above the header, and may be empty.
  * ST_INVALID: there is no header, or it is malformed. */
 enum status layout_name_columns(struct arena *a, const struct csv_row *header, struct str upper,
-				const struct rowfile_options *, struct layout *,
-				struct err *err);
+				const struct rowfile_options *, struct layout *, struct err *err);
 
 /* Whether @column, as a profile names it, is one of the columns or a part of one. */
 bool layout_has_column(const struct layout *, struct str column);

@@ -57,7 +57,8 @@ bool is_total_label(struct str cell)
 	while (n < cell.n && cell.p[n] != ' ' && cell.p[n] != ':')
 		n++;
 	cell.n = n;
-	return is_among(cell, total_words) || is_among(cell, (const char *const[]){"grand", nullptr});
+	return is_among(cell, total_words) ||
+	       is_among(cell, (const char *const[]){"grand", nullptr});
 }
 
 struct cell_label cell_label(struct str cell)
@@ -96,9 +97,10 @@ static bool is_figure(struct str word)
 bool is_footer(struct str cells)
 {
 	static const char *const count_words[] = {"rows", "records", "count", "sum", nullptr};
-	static const char *const other_words[] = {
-		"grand",   "number", "of",	"row",	    "record",	 "lines",  "items",   "due",
-		"balance", "amount", "entries", "invoices", "customers", "orders", "général", nullptr};
+	static const char *const other_words[] = {"grand",     "number", "of",	    "row",
+						  "record",    "lines",	 "items",   "due",
+						  "balance",   "amount", "entries", "invoices",
+						  "customers", "orders", "général", nullptr};
 	bool has_label = false;
 
 	while (cells.n) {

@@ -287,7 +287,8 @@ static void ask_choices(struct dialogue *d, struct column *c)
 	const struct str text =
 		arena_printf(d->a, "%s: %s\n  Keep which?", c->label, choices_of(d->a, c));
 	const struct question question = {keep_option.option, text.p,
-					  .proposal = c->division == BY_SIGN ? "positive" : nullptr};
+					  .proposal =
+						  c->division == BY_SIGN ? "positive" : nullptr};
 
 	while (!accept_choices(d, &question, c, ask(d, &question)))
 		continue;
@@ -371,8 +372,8 @@ static void ask_conditions(struct dialogue *d)
 	const struct str text = arena_printf(d->a, "Which columns decide whether a row gets %s?",
 					     d->plan->is_email ? "an email" : "a document");
 	const struct question question = {keep_option.option, text.p,
-					  .proposal =
-						  column_with(d->table, CANDIDATE) ? nullptr : "none"};
+					  .proposal = column_with(d->table, CANDIDATE) ? nullptr
+										       : "none"};
 
 	columns_clear(d->table, KEEPS_ALL | OPTS_OUT);
 	do

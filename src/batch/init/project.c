@@ -229,7 +229,8 @@ static const char *write_project(struct project *project)
 		context_fail(ctx, EXIT_CONFIG, "%s", errors.first.text);
 	write_files(project, starter_profile(project->plan, str_c(drafting), str_c(critiquing)),
 		    starter_settings(project->plan, shipped, generator, critic));
-	if (!settings_read(ctx->a, nullptr, project->flag, project->n_flag, &ctx->settings, &errors))
+	if (!settings_read(ctx->a, nullptr, project->flag, project->n_flag, &ctx->settings,
+			   &errors))
 		context_fail(ctx, EXIT_CONFIG,
 			     "wrote " SETTINGS_PROJECT " and %s; now fix this: %s",
 			     project->profile_path, errors.first.text);

@@ -308,7 +308,8 @@ bool survey_columns(struct context *ctx, struct table *table)
 	note_workbook(table, layout);
 	for (table->n_row = 0; next_row(&pass);)
 		table->n_row++;
-	table->summary_rows = layout->n_summary ? printable(table->a, layout->summary_rows) : nullptr;
+	table->summary_rows =
+		layout->n_summary ? printable(table->a, layout->summary_rows) : nullptr;
 	end_pass(&pass);
 	find_na_codes(table);
 	if (!pass.needs_answer && !table->n_row && table->n_hidden)

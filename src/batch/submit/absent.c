@@ -135,7 +135,8 @@ static void name_ids(struct run *run, struct counts *counts, struct item *first)
 		buf_printf(names, " and %lld more", n - ABSENT_NAMED_MAX);
 	if (run->options->absence == ABSENCE_KEEPS)
 		buf_printf(names, "; to cancel %s, %s", n == 1 ? "it" : "them",
-			   is_possible(run, nullptr) ? "add --complete" : "use `draftmill withdraw`");
+			   is_possible(run, nullptr) ? "add --complete"
+						     : "use `draftmill withdraw`");
 	if (n)
 		run_log(run, "pending, but not in the input", names->p);
 }

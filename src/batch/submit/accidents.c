@@ -25,7 +25,7 @@ struct of_profile {
 		struct str cause, batch;
 		int64_t n_rows;
 		struct earlier *next;
-	} * earlier;
+	} *earlier;
 	struct of_profile *next;
 };
 

@@ -38,8 +38,8 @@ void batch_api_apply(struct arena *a, struct job_line *line)
 	if (line->job.has_batch_api)
 		return;
 	line->job.batch_api = true;
-	line->value = message_with_members(a, line->value, (const char *const[]){"batch_api", nullptr},
-					   &STR_OF("true"));
+	line->value = message_with_members(
+		a, line->value, (const char *const[]){"batch_api", nullptr}, &STR_OF("true"));
 }
 
 static void add_demand(struct run *run, struct batch_api *f, struct str batch)

@@ -28,7 +28,8 @@ struct targets {
 static struct target *find_target(const struct targets *all, struct str batch)
 {
 	struct target *const *found =
-		batch.p ? tfind(&(struct target){.batch = batch}, all->by_batch, str_order) : nullptr;
+		batch.p ? tfind(&(struct target){.batch = batch}, all->by_batch, str_order)
+			: nullptr;
 
 	return found ? *found : nullptr;
 }

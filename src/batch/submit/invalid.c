@@ -43,7 +43,8 @@ static void find_person(struct run *run, struct arena *a, struct str message,
 {
 	const struct profile *profile = row->id ? row->id->row.profile : run->profile;
 	struct job job;
-	const enum dead_reason unused = job_read(a, &(struct record){.value = message}, &job, nullptr);
+	const enum dead_reason unused =
+		job_read(a, &(struct record){.value = message}, &job, nullptr);
 
 	(void)unused;
 	variables_select(a, &job, profile);

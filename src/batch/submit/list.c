@@ -41,7 +41,8 @@ const struct pg_rows *list_query_params(struct run *run, struct json_out *list, 
 					const char *const *param, int n)
 {
 	const bool is_empty = list->buf->n == strlen("[]");
-	const struct pg_rows *rows = is_empty ? nullptr : context_loop_params(run->ctx, sql, param, n);
+	const struct pg_rows *rows =
+		is_empty ? nullptr : context_loop_params(run->ctx, sql, param, n);
 
 	buf_release(list->buf);
 	return rows;

@@ -239,7 +239,8 @@ static bool report(struct recorder *r, const char *state, struct err *err)
 	r->recorded_mono_ms = clock_mono_ms();
 	if ((*pg || pg_connect(run->ctx->settings.database_conninfo, "draftmill-submit", pg, err) ==
 			    ST_OK) &&
-	    pg_query(*pg, SQL(submit_update), QUERY_PARAMS(r->number, state), nullptr, err) == ST_OK)
+	    pg_query(*pg, SQL(submit_update), QUERY_PARAMS(r->number, state), nullptr, err) ==
+		    ST_OK)
 		return true;
 	pg_free(*pg);
 	*pg = nullptr;

@@ -73,7 +73,8 @@ static void find_marked_batches(struct standard_flips *all)
 	for (const struct item *item = all->items->first; item; item = item->next)
 		if (item->row.kind != KIND_ignored && item->plan.job_state == JOB_released &&
 		    item->plan.job_no != ROW_NULL)
-			json_put_int(was_tested(item) ? known : unknown, nullptr, item->plan.job_no);
+			json_put_int(was_tested(item) ? known : unknown, nullptr,
+				     item->plan.job_no);
 	const struct pg_rows *rows = context_rows(
 		run->ctx, SQL(submit_marked_batches), list_end(all->flipped), list_end(known),
 		list_end(unknown), run->options->absence != ABSENCE_KEEPS ? "true" : "false");

@@ -165,8 +165,8 @@ static void count_unwanted(struct counts *counts, const struct item *item)
 	static const enum tally canceled[] = {[KIND_filtered] = TALLY_canceled_filtered,
 					      [KIND_invalid] = TALLY_canceled_invalid,
 					      [KIND_absent] = TALLY_canceled_absent};
-	static const enum tally released[] = {
-		[KIND_filtered] = TALLY_filtered_released, [KIND_invalid] = TALLY_invalid_released};
+	static const enum tally released[] = {[KIND_filtered] = TALLY_filtered_released,
+					      [KIND_invalid] = TALLY_invalid_released};
 
 	if (item->plan.action == ACTION_cancel || stops_email(item)) {
 		counts_add(counts, canceled[item->row.kind], item);

@@ -235,7 +235,8 @@ source_set evidence_link_sources(struct evidence *e, const struct link *link)
 
 struct str evidence_name_source(struct evidence *e, const struct link *link)
 {
-	const struct known_link *known = link_is_bare_domain(link) ? find_link(e, link->key) : nullptr;
+	const struct known_link *known =
+		link_is_bare_domain(link) ? find_link(e, link->key) : nullptr;
 
 	return known ? known->name_source : str_c(nullptr);
 }

@@ -21,8 +21,8 @@ enum looseness { IGNORE_TYPOGRAPHY, IGNORE_MARKS, IGNORE_FINAL_PERIOD, N_LOOSE_S
 
 /* Folding replaces each of these quotation marks and dashes with QUOTE. */
 static const char QUOTE = '\'';
-static const char *const quotes[] = {"\"", "`", "´", "“", "”", "„",  "‟",  "‘",	 "’",  "‚",
-				     "‛",  "«", "»", "‹", "›", "「", "」", "『", "』", "＂",
+static const char *const quotes[] = {"\"", "`", "´", "“", "”", "„",  "‟",  "‘",	 "’",	 "‚",
+				     "‛",  "«", "»", "‹", "›", "「", "」", "『", "』",	 "＂",
 				     "＇", "-", "‐", "‑", "‒", "–",  "—",  "−",	 nullptr};
 
 /* Returns the length in bytes of the quote at the start of @s, or 0. */

@@ -26,8 +26,8 @@ static inline bool is_address(const struct variable *variable)
 /* ---- read.c ---- */
 
 /* Like job_read(), with the identity, the salt and the values of Kafka headers as stored. */
-[[nodiscard]] enum dead_reason job_read_stored(struct arena *a, const struct stored_job *, struct job *out,
-				 struct err *err);
+[[nodiscard]] enum dead_reason job_read_stored(struct arena *a, const struct stored_job *,
+					       struct job *out, struct err *err);
 
 void job_set_locale(struct job *, const struct locale *);
 
@@ -39,19 +39,20 @@ void kept_add_requests(struct arena *a, struct job *);
 /* ---- variables.c: the first two set job->variable, after variables_select() ---- */
 
 /* Parses and formats the values of a new job. */
-[[nodiscard]] enum dead_reason variables_parse(struct arena *a, struct job *, const struct profile *,
-				 struct err *err);
+[[nodiscard]] enum dead_reason variables_parse(struct arena *a, struct job *,
+					       const struct profile *, struct err *err);
 
 /* Takes the values of a stored job from @formatted, see variables_formatted_json(). */
-[[nodiscard]] enum dead_reason variables_restore(struct arena *a, struct job *, const struct profile *,
-				   struct str formatted, struct err *err);
+[[nodiscard]] enum dead_reason variables_restore(struct arena *a, struct job *,
+						 const struct profile *, struct str formatted,
+						 struct err *err);
 
 /* Whether the names and addresses of a stored job would be accepted today. If not, sets *err. */
 [[nodiscard]] bool variables_recheck(const struct job *, struct err *err);
 
 /* Reports that @name has no value, although @who requires it, with a hint at the likely cause. */
-[[nodiscard]] enum dead_reason variables_missing(const struct job *, struct str name, const char *who,
-				   struct err *err);
+[[nodiscard]] enum dead_reason variables_missing(const struct job *, struct str name,
+						 const char *who, struct err *err);
 
 /* ---- computed.c ---- */
 
@@ -59,8 +60,8 @@ void kept_add_requests(struct arena *a, struct job *);
  * that. @currency is the declared one, if any. *has_passed says whether it counts back into the
  * past from a date that has not passed. Returns false if the job has no such result. */
 [[nodiscard]] bool computed_evaluate(struct arena *a, const struct job *, const struct profile *,
-		       struct value_spec *spec, struct str currency, struct str *exact,
-		       bool *has_passed, struct err *err);
+				     struct value_spec *spec, struct str currency,
+				     struct str *exact, bool *has_passed, struct err *err);
 
 /* Adds the periods in the formulas of the job's public dates, so that a draft may state them. */
 void computed_add_evidence(struct evidence *, const struct job *, const struct profile *);
@@ -78,6 +79,6 @@ void privacy_apply(struct arena *a, struct job *);
 /* Rejects a job if a value that its output must include is missing or fails a hard check, or if its
  * sources and variables do not fit its limits. */
 [[nodiscard]] enum dead_reason feasible_validate(const struct job *, const struct profile *,
-				   struct err *err);
+						 struct err *err);
 
 #endif

@@ -34,8 +34,8 @@ static enum match match(const struct predicate *test, struct operand v)
 	struct arena *scratch = arena_new();
 
 	if (!v.is_empty && !v.number.p && predicate_has_bounds(test))
-		v.number =
-			value_read_number(scratch, nullptr, v.text, &(struct value_context){0}, nullptr);
+		v.number = value_read_number(scratch, nullptr, v.text, &(struct value_context){0},
+					     nullptr);
 
 	const enum truth truth = predicate_test(scratch, test, v);
 

@@ -225,8 +225,9 @@ static void put_source(struct json_out *o, struct arena *a, const struct json *s
 
 	json_open(o, nullptr, '{');
 	if (json_kind(source) == JSON_OBJECT)
-		json_put_members(o, source,
-				 (const char *const[]){"title", has_pages ? "text" : nullptr, nullptr});
+		json_put_members(
+			o, source,
+			(const char *const[]){"title", has_pages ? "text" : nullptr, nullptr});
 	if (has_pages) {
 		text = form & TRIMS_FORM_FEEDS ? text_trim(text) : text;
 		json_put_str(o, "text",

@@ -273,7 +273,8 @@ static void explain_exemption(struct run *run, struct check_result *r)
 		CHECK_MESSAGE(v->arena, MSG_may_exempt, {"paths", .list = &paths},
 			      {"check", .text = r->check->name});
 
-	r->detail = append(run->a, r->detail, str_c(nullptr), catalog_text(v->arena, LANG_EN, hint));
+	r->detail =
+		append(run->a, r->detail, str_c(nullptr), catalog_text(v->arena, LANG_EN, hint));
 }
 
 /* Most values of a record cite nothing, so `citations` is skipped only if that is true of all. */

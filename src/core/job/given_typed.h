@@ -9,7 +9,7 @@
 
 /* Sets *json, in @a, to the value that a message's @member `draft` stands for. That value may break
  * the schema. Returns false if the member is a string that must hold JSON, and does not. */
-[[nodiscard]] bool given_typed_json(struct arena *a, const struct schema *, struct str member, struct str *json,
-		      struct err *err);
+[[nodiscard]] bool given_typed_json(struct arena *a, const struct schema *, struct str member,
+				    struct str *json, struct err *err);
 
 #endif

@@ -292,7 +292,8 @@ static bool put_children(struct json_out *o, const char *key, struct typed_json 
 bool connect_put(struct json_out *o, const char *key, struct typed_json typed, struct err *err)
 {
 	const enum json_kind kind = json_kind(typed.value);
-	const struct str name = kind == JSON_NULL ? str_c(nullptr) : text_member(typed.schema, "name");
+	const struct str name =
+		kind == JSON_NULL ? str_c(nullptr) : text_member(typed.schema, "name");
 	const struct temporal_type *temporal =
 		str_row(name, temporal_types, ARRAY_LEN(temporal_types));
 	int64_t scale = INT64_MAX;

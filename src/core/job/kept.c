@@ -10,8 +10,8 @@
 #include "bind.h"
 #include "core/job/excerpts.h"
 
-static const char *const cause_names[] = {"rerun",  "row", "from_scratch", "edit", "replace",
-					  "review", nullptr};
+static const char *const cause_names[] = {"rerun",   "row",    "from_scratch", "edit",
+					  "replace", "review", nullptr};
 static const char *const plan_names[] = {"write", "review", "critique", "check", nullptr};
 
 /* A job number is a JSON string, because many parsers would round it. */

@@ -62,12 +62,12 @@ static struct str respelled(struct arena *a, struct str message, struct str form
 
 	if (formatted.p && json_read(formatted, &parts, nullptr) == JSON_OK &&
 	    message_read(a, &(struct record){.value = message}, &m, nullptr) == DEAD_NONE) {
-		put_value(&(struct speller){a, parts, is_plain, {.buf = &text}}, nullptr, STR_OF(""),
-			  json_get(m.body, "variables"));
+		put_value(&(struct speller){a, parts, is_plain, {.buf = &text}}, nullptr,
+			  STR_OF(""), json_get(m.body, "variables"));
 		const struct str variables = arena_take(a, &text);
 
-		message = message_with_members(a, message, (const char *const[]){"variables", nullptr},
-					       &variables);
+		message = message_with_members(
+			a, message, (const char *const[]){"variables", nullptr}, &variables);
 	}
 	json_free(m.doc);
 	json_free(parts);

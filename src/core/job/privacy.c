@@ -25,7 +25,7 @@ struct secrets {
 	struct arena *scratch;
 	struct secret {
 		struct str folded, variable;
-	} * secret;
+	} *secret;
 	int n;
 	bool is_found; /* masked() has replaced one */
 };

@@ -29,7 +29,7 @@ struct scope {
 	struct match {
 		struct str name; /* as the message spells it */
 		const struct json *value;
-	} * match; /* one for each declaration */
+	} *match; /* one for each declaration */
 };
 
 static bool starts_ignoring_case(struct str s, struct str prefix)

@@ -29,7 +29,8 @@ static void mark_evidence(const struct json_node *root, const struct check *chec
 struct draft_values draft_values_of(struct arena *a, const struct profile *profile,
 				    const struct job_spec *spec, const struct answer *draft)
 {
-	struct draft_values v = {a, profile, draft, output_markdown_parts(a, profile, draft, nullptr),
+	struct draft_values v = {a, profile, draft,
+				 output_markdown_parts(a, profile, draft, nullptr),
 				 .root = fields_root(draft->field, draft->n_field)};
 
 	if (!v.root)
@@ -118,8 +119,8 @@ static struct selection join(const struct draft_values *v, const struct json_nod
 
 bool check_reads_quotations(const struct check *check)
 {
-	static const char *const types[] = {
-		"characters", "words", "must_include", "forbidden", "regex", "urls", nullptr};
+	static const char *const types[] = {"characters", "words", "must_include", "forbidden",
+					    "regex",	  "urls",  nullptr};
 
 	return str_among(str_c(check->type->name), types) >= 0;
 }

@@ -256,7 +256,8 @@ static struct str output_cap_name(const struct history *history, const struct ca
 		return model_setting(history, call->model, "max_output_tokens",
 				     call->model->max_output_tokens);
 	default:
-		return call->role == ROLE_READER ? str_c(nullptr) : profile_output_cap(history, call);
+		return call->role == ROLE_READER ? str_c(nullptr)
+						 : profile_output_cap(history, call);
 	}
 }
 

@@ -314,7 +314,8 @@ static void check_events(const struct audit *audit, const uint8_t *previous)
 			report(audit, ROW_NULL, &outbox_table, "the event has no matching outcome");
 	}
 	for (int i = 0; i < rows->n_sent; i++)
-		check_hash(audit, ROW_NULL, &sent_table, &rows->sent[i], nullptr, rows->sent[i].hash);
+		check_hash(audit, ROW_NULL, &sent_table, &rows->sent[i], nullptr,
+			   rows->sent[i].hash);
 }
 
 static void check_dead_letter(struct audit *audit)

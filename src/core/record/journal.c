@@ -39,7 +39,8 @@ static bool read_object(struct field_reader *r, const struct field_row *row,
 	return field_read_known(r, row->rows, node, member);
 }
 
-static const struct field_type as_count = {"integer", NODE_LITERAL, read_count, write_count, nullptr};
+static const struct field_type as_count = {"integer", NODE_LITERAL, read_count, write_count,
+					   nullptr};
 static const struct field_type as_enum = {"string", NODE_STRING, read_enum, write_enum, nullptr};
 static const struct field_type as_object = {"map", NODE_MAP, read_object, field_write_map, nullptr};
 
@@ -131,9 +132,9 @@ static struct node *write_checks(struct arena *a, const struct field_row *row, c
 	struct node *map = node_new(a, NODE_MAP, str_c(nullptr));
 
 	for (int i = 0; i < draft->n_check; i++)
-		field_write(
-			a, result_rows, &draft->check[i],
-			node_append(map, draft->check[i].name, node_new(a, NODE_MAP, str_c(nullptr))));
+		field_write(a, result_rows, &draft->check[i],
+			    node_append(map, draft->check[i].name,
+					node_new(a, NODE_MAP, str_c(nullptr))));
 	return draft->sha.p ? map : nullptr;
 }
 

@@ -19,9 +19,9 @@ struct str open_objections_json(const struct history *, int draft_no);
 
 /* These set the objections or the rulings of a step that is about to be replayed, and whose call
  * was about @draft. They return false if the column does not fit the history. */
-[[nodiscard]] bool objections_restore(const struct history *, const struct draft *draft, struct str json,
-			struct refinement_result *);
-[[nodiscard]] bool rulings_restore(const struct history *, const struct draft *draft, struct str json,
-		     struct critique *);
+[[nodiscard]] bool objections_restore(const struct history *, const struct draft *draft,
+				      struct str json, struct refinement_result *);
+[[nodiscard]] bool rulings_restore(const struct history *, const struct draft *draft,
+				   struct str json, struct critique *);
 
 #endif

@@ -204,8 +204,8 @@ static void fill_input(const struct loop_input *input, struct step_row *row)
 	row->input = str_c(input_names[input->type]);
 	row->at_ms = input->at_ms;
 	row->active_ms = input->active_ms;
-	row->stop =
-		input->type == INPUT_stopped ? str_c(stop_reason_names[input->stop]) : str_c(nullptr);
+	row->stop = input->type == INPUT_stopped ? str_c(stop_reason_names[input->stop])
+						 : str_c(nullptr);
 	row->lost = ROW_NULL;
 	if (input->type == INPUT_resumed || input->type == INPUT_stopped)
 		row->lost = input->n_lost;

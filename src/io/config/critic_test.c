@@ -230,7 +230,8 @@ static void add_item(struct critic_test *test, const struct item *item)
 		const struct node *given = node_get(item->clean, name[i]);
 
 		if (!given || !given->text.n) {
-			field_reject(&test->reader, item->clean, nullptr, "give its `%s`", name[i].p);
+			field_reject(&test->reader, item->clean, nullptr, "give its `%s`",
+				     name[i].p);
 			return;
 		}
 		part[i] = given->text;

@@ -205,7 +205,8 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 	if (reason == DEAD_unknown_field && !is_message && err)
 		explain_export(a, err);
 	const enum dead_reason of_source =
-		job->source.p ? check_source(a, &d, out, reason == DEAD_NONE ? err : nullptr) : reason;
+		job->source.p ? check_source(a, &d, out, reason == DEAD_NONE ? err : nullptr)
+			      : reason;
 
 	if (of_source != DEAD_NONE)
 		job->source = str_c(nullptr);

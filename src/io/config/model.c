@@ -208,7 +208,8 @@ static bool read_extra_body(struct field_reader *r, const struct field_row *row,
 
 	if (node->kind != NODE_MAP) {
 		if (json_read(node->text, &json, &err) != JSON_OK)
-			return field_reject(r, node, nullptr, "%s; expected a JSON object", err.text);
+			return field_reject(r, node, nullptr, "%s; expected a JSON object",
+					    err.text);
 		node = node_of_json(r->a, json);
 		json_free(json);
 	}

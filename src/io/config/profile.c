@@ -383,8 +383,8 @@ static bool read_arm(struct field_reader *r, const struct field_row *row, const 
 		     void *member)
 {
 	/* A job's id, which selects its arm, may be the hash of its declared variables. */
-	static const char *const shared[] = {
-		"input", "variables", "data_subject", "campaign", "once_per", "holidays", nullptr};
+	static const char *const shared[] = {"input",	 "variables", "data_subject", "campaign",
+					     "once_per", "holidays",  nullptr};
 
 	if (node_get(node, STR_OF("arms")))
 		return field_reject(r, node, "arms", "arms cannot be nested; remove this key");

@@ -220,7 +220,8 @@ static bool read_binding(struct field_reader *r, const struct field_row *row,
 }
 
 const struct field_type as_input = {"map", NODE_MAP, read_input, write_input, nullptr};
-static const struct field_type as_binding = {"map", NODE_MAP, read_binding, field_write_map, nullptr};
+static const struct field_type as_binding = {"map", NODE_MAP, read_binding, field_write_map,
+					     nullptr};
 static const struct field_type as_condition = {"map", NODE_MAP, read_condition, field_write_map,
 					       nullptr};
 static const struct field_type as_answer = {"boolean", NODE_WORD | NODE_LITERAL, read_answer,

@@ -101,8 +101,8 @@ bool profile_read_field_texts(struct field_reader *, const struct node *,
 struct node *profile_write_field_texts(struct arena *a, const struct field_template *, int n);
 
 /* Validates the placeholders in the @text for @field, and adds those of the field to *n_field. */
-[[nodiscard]] bool profile_check_template_lines(const struct profile *, struct str field, struct str text,
-				  int *n_field, struct err *err);
+[[nodiscard]] bool profile_check_template_lines(const struct profile *, struct str field,
+						struct str text, int *n_field, struct err *err);
 
 extern const struct field_type as_templates; /* the member is the whole struct profile */
 
@@ -132,13 +132,14 @@ struct printed_member {
 
 /* Finds the value at the path @name, and allocates the result in @a. */
 [[nodiscard]] bool profile_find_member(struct arena *a, const struct profile *, struct str name,
-			 struct printed_member *out, struct err *err);
+				       struct printed_member *out, struct err *err);
 
 /* Sets the `text` of a typed profile's templates; see struct field_template. */
 void profile_resolve_templates(struct field_reader *, const struct node *root, struct profile *);
 
 /* Whether a typed profile's outputs satisfy its schema with a template for @field. */
-[[nodiscard]] bool profile_allows_template(const struct profile *, struct str field, struct err *err);
+[[nodiscard]] bool profile_allows_template(const struct profile *, struct str field,
+					   struct err *err);
 
 /* ---- profile_standard.c ---- */
 

@@ -23,8 +23,9 @@ static const char *const job_members[] = {"id",		  "profile",   "task",	"languag
 
 /* The variable types in the order of their enum, and then the list. */
 enum { TYPE_LIST = N_VARIABLE_TYPES };
-static const char *const type_names[] = {"string",   "name",  "number", "percent", "money", "date",
-					 "datetime", "email", "url",	"boolean", "list",  nullptr};
+static const char *const type_names[] = {"string", "name",    "number",	  "percent",
+					 "money",  "date",    "datetime", "email",
+					 "url",	   "boolean", "list",	  nullptr};
 static_assert(ARRAY_LEN(type_names) == TYPE_LIST + 2, "a type has no name");
 
 static const struct field_type as_items;

@@ -151,7 +151,8 @@ const char *profiles_sole_name(struct arena *a, const struct settings *settings)
 	if (file_list(a, directory, ".yaml", &name, &n, nullptr) != ST_OK)
 		return nullptr;
 	add_user_profiles(a, settings, &name, &n);
-	return n == 1 ? arena_str(a, (struct str){*name, strlen(*name) - strlen(".yaml")}).p : nullptr;
+	return n == 1 ? arena_str(a, (struct str){*name, strlen(*name) - strlen(".yaml")}).p
+		      : nullptr;
 }
 
 /* Collects the errors of one file, in their order. */
@@ -263,7 +264,8 @@ static void digest_directory(struct digest *d, struct arena *a, const char *dire
 		const char *path = file_path(a, directory, name[i]);
 
 		digest_bytes(d, str_c(path));
-		digest_bytes(d, file_read(a, path, &text, nullptr) == ST_OK ? text : str_c(nullptr));
+		digest_bytes(d,
+			     file_read(a, path, &text, nullptr) == ST_OK ? text : str_c(nullptr));
 	}
 }
 

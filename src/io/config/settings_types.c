@@ -175,7 +175,8 @@ const struct field_type as_conninfo = {"string", NODE_WORD, read_conninfo, nullp
 const struct field_type as_key_source = {
 	"secret source", NODE_WORD | NODE_LIST, read_key_source, nullptr,
 	.syntax = "env:VARIABLE, file:PATH or [PROGRAM, ARGUMENT, ...]"};
-const struct field_type as_kafka_option = {"string", NODE_WORD, read_kafka_option, nullptr, nullptr};
+const struct field_type as_kafka_option = {"string", NODE_WORD, read_kafka_option, nullptr,
+					   nullptr};
 
 /* ---- providers and models ---- */
 

@@ -79,8 +79,8 @@ enum status epoch_warn(struct pg *pg, struct diagnostics *notes, struct err *err
 	enum status status = pg_script(pg, "reset synchronous_commit", err);
 
 	if (status == ST_OK)
-		status =
-			pg_query(pg, "select draftmill.durability_warnings()", nullptr, 0, &rows, err);
+		status = pg_query(pg, "select draftmill.durability_warnings()", nullptr, 0, &rows,
+				  err);
 	if (status != ST_OK)
 		return status;
 	for (int i = 0; i < pg_n(rows); i++)

@@ -67,8 +67,8 @@ static enum status hash_all(struct pg *pg, struct progress *progress, int64_t n_
 enum status meanings_complete(struct pg *pg, struct progress *progress, struct err *err)
 {
 	struct pg_rows *count;
-	const enum status status =
-		pg_query(pg, "select draftmill.count_jobs_without_meaning()", nullptr, 0, &count, err);
+	const enum status status = pg_query(pg, "select draftmill.count_jobs_without_meaning()",
+					    nullptr, 0, &count, err);
 	const int64_t n_all = status == ST_OK ? pg_int(count, 0, 0) : 0;
 
 	pg_rows_free(count);

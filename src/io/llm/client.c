@@ -301,9 +301,9 @@ void client_drop(struct transfer *t)
  * each call, so they are kept only if they matter. */
 static void keep_headers(struct transfer *t, int status)
 {
-	static const char *const always[] = {
-		"content-type", "date",	      "retry-after", "retry-after-ms",
-		"x-request-id", "request-id", "location",    nullptr};
+	static const char *const always[] = {"content-type",   "date",	       "retry-after",
+					     "retry-after-ms", "x-request-id", "request-id",
+					     "location",       nullptr};
 	struct buf limits = BUF(KEPT_HEADER_BYTES);
 	struct curl_header *h = nullptr;
 

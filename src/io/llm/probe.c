@@ -47,8 +47,8 @@ struct probe probe_of(struct arena *a, const struct profile *profile, const stru
 			 .reserve_tokens =
 				 cost_reserve_tokens(model, n_bytes, call->max_output_tokens)},
 		.body = body,
-		.fallback_body =
-			has_output_schema ? write_body(a, profile, call, &fallback) : str_c(nullptr)};
+		.fallback_body = has_output_schema ? write_body(a, profile, call, &fallback)
+						   : str_c(nullptr)};
 }
 
 struct str probe_body(const struct probe *probe, enum probe_stage stage)

@@ -13,25 +13,11 @@ enum { ERROR_BODY_BYTES_MAX = 3000 };
 
 #define CODE_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-.:/@"
 
-static const char *const code_keys[] = {"id",
-					"responseId",
-					"model",
-					"modelVersion",
-					"object",
-					"role",
-					"type",
-					"code",
-					"error_code",
-					"status",
-					"stop_reason",
-					"blockReason",
-					"finish_reason",
-					"finishReason",
-					"service_tier",
-					"serviceTier",
-					"speed",
-					"inference_geo",
-					nullptr};
+static const char *const code_keys[] = {
+	"id",	       "responseId",  "model",	       "modelVersion", "object",
+	"role",	       "type",	      "code",	       "error_code",   "status",
+	"stop_reason", "blockReason", "finish_reason", "finishReason", "service_tier",
+	"serviceTier", "speed",	      "inference_geo", nullptr};
 
 /* These hold a tool call's arguments, in which the keys and the numbers are a model's text too. */
 static const char *const argument_keys[] = {"arguments", "args", "input", nullptr};

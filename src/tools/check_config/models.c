@@ -92,10 +92,11 @@ static void probe_ended(void *owner, const struct reply *reply)
 					   : str_c(prober->permit.service->endpoint.url);
 	const struct str setting =
 		probe_setting(prober->arena, probe, response.class, http_status, response.detail);
-	diagnostics_add(
-		prober->errors, nullptr, "models.%.*s: a probe as %s failed (%s, %s): %.*s; check %s",
-		STR_ARG(model->name), role_names[probe->call.role],
-		response_class_names[response.class], how.p, STR_ARG(sent->detail), setting.p);
+	diagnostics_add(prober->errors, nullptr,
+			"models.%.*s: a probe as %s failed (%s, %s): %.*s; check %s",
+			STR_ARG(model->name), role_names[probe->call.role],
+			response_class_names[response.class], how.p, STR_ARG(sent->detail),
+			setting.p);
 	print_error_body(prober, reply);
 }
 

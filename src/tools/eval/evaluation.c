@@ -141,7 +141,8 @@ enum status evaluation_start(struct arena *a, struct pg *pg, struct profiles *pr
 		return pg_query(pg, SQL(commit), nullptr, 0, nullptr, err);
 	out->batch = nullptr;
 	out->is_refused = status != ST_OK && pg_was_refused(pg);
-	if (pg_query(pg, SQL(rollback), nullptr, 0, nullptr, status == ST_OK ? err : &unused) != ST_OK)
+	if (pg_query(pg, SQL(rollback), nullptr, 0, nullptr, status == ST_OK ? err : &unused) !=
+	    ST_OK)
 		return ST_DOWN;
 	return status;
 }

@@ -163,7 +163,8 @@ static void put_element(struct buf *out, const char *open, struct str text, cons
 
 static void put_part(struct arena *a, struct buf *out, struct str text, bool is_markdown)
 {
-	buf_str(out, is_markdown ? markdown_to_html(a, text) : email_plain_to_html(a, nullptr, text));
+	buf_str(out,
+		is_markdown ? markdown_to_html(a, text) : email_plain_to_html(a, nullptr, text));
 }
 
 /* Lists the values of a typed output under their paths. */

@@ -27,7 +27,8 @@ static void estimate_prices(struct test_budget *budget, const struct test_sample
 
 		for (enum role role = 0; role < N_ROLES; role++)
 			if (role != ROLE_GENERATOR || !job->n_draft_part)
-				budget->price[role] += estimate_call_cost(&size, nullptr, role, false);
+				budget->price[role] +=
+					estimate_call_cost(&size, nullptr, role, false);
 	}
 	for (enum role role = 0; role < N_ROLES; role++)
 		budget->price[role] = howmany(budget->price[role], n);

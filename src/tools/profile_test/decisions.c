@@ -294,7 +294,7 @@ static bool undo_change(const struct loader *loader, struct critic_test_case *co
 	if (!change->parent) {
 		copy->old = whole;
 		copy->new = arena_str(a, old->json);
-	} else if (old && new &&new->text.n > 0 && old->text.n > 0 &&
+	} else if (old && new && new->text.n > 0 && old->text.n > 0 &&
 		   (old->kind == JSON_STRING) == (new->kind == JSON_STRING)) {
 		copy->old = arena_printf(a, "%s: %.*s", new->path.p, STR_ARG(new->text));
 		copy->new = arena_printf(a, "%s: %.*s", new->path.p, STR_ARG(old->text));

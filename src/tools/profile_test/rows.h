@@ -26,7 +26,8 @@ struct test_sample test_sample_rows(struct context *, const struct profile *, co
 				    int n);
 
 /* Sets the message and the job of *out to those of @line without private values, in @a. */
-[[nodiscard]] bool test_strip_job(struct arena *a, const struct profiles *, const struct job_line *line,
-		    struct critic_test_case *out, struct err *err);
+[[nodiscard]] bool test_strip_job(struct arena *a, const struct profiles *,
+				  const struct job_line *line, struct critic_test_case *out,
+				  struct err *err);
 
 #endif

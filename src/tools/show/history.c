@@ -375,19 +375,15 @@ struct printer {
 };
 
 static const struct printer step_printers[] = {
-	{"objections", put_questions},	 {"draft", put_draft},
-	{"comparison", put_comparison},	 {"choice", put_choice},
-	{"critique", put_critique},	 {"tool", put_critique},
+	{"objections", put_questions},	 {"draft", put_draft},	     {"comparison", put_comparison},
+	{"choice", put_choice},		 {"critique", put_critique}, {"tool", put_critique},
 	{"call", put_rejected_response}, {nullptr, nullptr},
 };
 
 static const struct printer action_printers[] = {
-	{"decision", put_decision},
-	{"refusal", put_refusal},
-	{"score", put_score},
-	{"batch_release", put_batch_release},
-	{"email", put_email_event},
-	{"test_copy", put_test_copy},
+	{"decision", put_decision}, {"refusal", put_refusal},
+	{"score", put_score},	    {"batch_release", put_batch_release},
+	{"email", put_email_event}, {"test_copy", put_test_copy},
 	{nullptr, nullptr},
 };
 

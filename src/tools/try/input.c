@@ -294,15 +294,15 @@ static void read_input(struct reader *r)
 	const char *name = input_name(r);
 	const bool adds_all = r->options->is_dry_run && (is_file(r) || !r->options->has_first);
 	const bool counts_rest = is_file(r) && !r->source->mapping; /* an event may not be a job */
-	struct jobfile *file = jobfile_open(
-		&(struct jobfile_options){.path = &r->options->path,
-					  .n_path = 1,
-					  .format = r->options->format,
-					  .profile = r->source->mapping ? nullptr : r->source->profile,
-					  .profiles = r->ctx->profiles,
-					  .defaults = defaults_of(r),
-					  .is_unbound = r->source->mapping != nullptr,
-					  .is_endless = !adds_all});
+	struct jobfile *file = jobfile_open(&(struct jobfile_options){
+		.path = &r->options->path,
+		.n_path = 1,
+		.format = r->options->format,
+		.profile = r->source->mapping ? nullptr : r->source->profile,
+		.profiles = r->ctx->profiles,
+		.defaults = defaults_of(r),
+		.is_unbound = r->source->mapping != nullptr,
+		.is_endless = !adds_all});
 	struct jobfile_line line;
 	enum jobfile_result got = JOBFILE_JOB;
 

@@ -98,7 +98,8 @@ bool results_add(struct results *results, const struct profile *profile, struct 
 		return true;
 	if (!results->export)
 		return write_event(results->file, result);
-	export_add(results->export, result, profile->schema ? profile->schema->json : str_c(nullptr));
+	export_add(results->export, result,
+		   profile->schema ? profile->schema->json : str_c(nullptr));
 	results->has_unsaved_rows = true;
 	return true;
 }

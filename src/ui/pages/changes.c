@@ -15,7 +15,8 @@ static void changes_get(struct ui_request *req)
 	const struct json *jobs = json_get(list, "jobs");
 
 	if (!list) {
-		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such batch.", nullptr));
+		request_error_page(req, HTTP_NOT_FOUND,
+				   tr(req, "There is no such batch.", nullptr));
 		return;
 	}
 	request_put(req, "from", from);

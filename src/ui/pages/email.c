@@ -56,16 +56,17 @@ static bool compose(struct ui_request *req, struct job_view *view, struct email 
 	struct err err;
 
 	if (!is_loaded || !has_email(view)) {
-		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such email.", nullptr));
+		request_error_page(req, HTTP_NOT_FOUND,
+				   tr(req, "There is no such email.", nullptr));
 		return false;
 	}
 	const struct answer output = output_render(req->a, view->profile, &view->job, &view->text);
 
 	if (email_compose(req->a, view->profile, &view->job, &output, out, &err))
 		return true;
-	request_error_page(
-		req, HTTP_CONFLICT,
-		tr(req, "No email can be built for this job: {reason}", "reason", err.text, nullptr));
+	request_error_page(req, HTTP_CONFLICT,
+			   tr(req, "No email can be built for this job: {reason}", "reason",
+			      err.text, nullptr));
 	return false;
 }
 
@@ -156,7 +157,8 @@ static const char *send_test_copy(struct ui_request *req, const struct job_view 
 		return tr(req,
 			  "Test copies can go only to these domains: {domains}. Your engineer can "
 			  "add yours to smtp.test_domains.",
-			  "domains", test_copy_domains(req->a, relay, email->from_address).p, nullptr);
+			  "domains", test_copy_domains(req->a, relay, email->from_address).p,
+			  nullptr);
 	if (!request_query(req, SQL(ui_email_record_test_copy), view->job_no,
 			   arena_str(req->a, address).p, req->reviewer))
 		return tr(req, "There is no such email.", nullptr);

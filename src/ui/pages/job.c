@@ -298,7 +298,8 @@ static void withdraw_post(struct ui_request *req)
 		return;
 	}
 	if (!str_trim(str_c(note)).n) {
-		refusal = tr(req, "Give a reason for the withdrawal. Nothing was changed.", nullptr);
+		refusal =
+			tr(req, "Give a reason for the withdrawal. Nothing was changed.", nullptr);
 	} else {
 		const struct json *result = request_try(req, &refusal, SQL(withdraw_output), job_no,
 							req->reviewer, note);

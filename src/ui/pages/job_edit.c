@@ -19,7 +19,8 @@ static bool load_held(struct ui_request *req, bool lock, struct job_view *view,
 
 	if (req->failed)
 		return false;
-	if (pending_text_read(req->a, req->pg, nullptr, view->job_no, lock, pending, &err) != ST_OK) {
+	if (pending_text_read(req->a, req->pg, nullptr, view->job_no, lock, pending, &err) !=
+	    ST_OK) {
 		request_fail(req, &err);
 		return false;
 	}

@@ -147,11 +147,11 @@ static enum result replace_words(const struct pass *p, struct arena *a,
 				 const struct current_text *before, struct answer *after)
 {
 	const struct json_node *root = values_root(&before->text);
-	const struct replacing r = {&before->text,
-				    root ? schema_describe(a, before->profile->schema, root) : nullptr,
-				    request_query(p->req, SQL(ui_matches_spans),
-						  arena_str(a, before->text.text).p, p->pattern),
-				    p->replacement};
+	const struct replacing r = {
+		&before->text, root ? schema_describe(a, before->profile->schema, root) : nullptr,
+		request_query(p->req, SQL(ui_matches_spans), arena_str(a, before->text.text).p,
+			      p->pattern),
+		p->replacement};
 	bool has_prose = !root;
 
 	if (!json_size(r.spans))

@@ -353,7 +353,8 @@ static const char *check_form(struct ui_request *req, const struct upload *uploa
 	const char *error = nullptr;
 
 	if (!is_batch_name(name))
-		return tr(req, "Enter a short batch name that does not begin with “eval:”.", nullptr);
+		return tr(req, "Enter a short batch name that does not begin with “eval:”.",
+			  nullptr);
 	if (own && strcmp(own, upload->profile) != 0)
 		return tr(req,
 			  "“{name}” has the profile {profile}, so its corrections need that too.",

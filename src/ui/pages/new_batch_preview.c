@@ -34,9 +34,9 @@ static void redirect_to_result(struct ui_request *req, const struct upload *uplo
 /* For upload_effects.html. */
 static void put_has_effects(struct ui_request *req, const struct json *counts)
 {
-	static const char *const effects[] = {
-		"stopped_emails", "stopped_retries", "waiting", "opted_out",
-		"conflicting",	  "look_alike",	     nullptr};
+	static const char *const effects[] = {"stopped_emails", "stopped_retries", "waiting",
+					      "opted_out",	"conflicting",	   "look_alike",
+					      nullptr};
 	bool has_effects = false;
 
 	for (const char *const *key = effects; *key; key++)
@@ -239,7 +239,8 @@ static void put_invalid_rows(struct ui_request *req, const struct json *rows)
 		bool follows_cell;
 
 		json_open(&req->data, nullptr, '{');
-		json_put_members(&req->data, row, (const char *const[]){"problem", "cell", nullptr});
+		json_put_members(&req->data, row,
+				 (const char *const[]){"problem", "cell", nullptr});
 		request_put(req, "problem", problem_of(req, row, &follows_cell));
 		request_put(req, "cell", follows_cell ? member_str(row, "cell").p : nullptr);
 		json_close(&req->data, '}');
@@ -478,8 +479,8 @@ static void download_rows(struct ui_request *req)
 	if (has_result && result.status != EXIT_TEMPORARY)
 		new_batch_download(req, result.rows);
 	else
-		respond(req, &upload, tr(req, "Some rows could not be checked. Try again.", nullptr),
-			nullptr);
+		respond(req, &upload,
+			tr(req, "Some rows could not be checked. Try again.", nullptr), nullptr);
 }
 
 /* ---- starting ---- */
@@ -565,8 +566,9 @@ static const char *submit_upload(struct ui_request *req, struct upload *upload,
 		tr(req, "{n} jobs could not be queued. Start again to retry; no job runs twice.",
 		   "n", format_count(req, member_int(counts, "undelivered")), nullptr);
 
-	return join_sentences(req, sentence,
-			      translate_error(req, nullptr, member_str(counts, "delivery_error").p));
+	return join_sentences(
+		req, sentence,
+		translate_error(req, nullptr, member_str(counts, "delivery_error").p));
 }
 
 /* Submits the file, unless a fresh preview does more than the user has seen. That preview then

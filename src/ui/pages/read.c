@@ -59,7 +59,8 @@ static bool put_text(struct ui_request *req, const struct json *waiting,
 		request_put(req, "here", next_link(req, drawn_no));
 		json_put_bool(&req->data, "editing", is_editing);
 		json_put_bool(&req->data, "is_held", is_held);
-		sample_put_output(req, &view, next_link(req, drawn_no), is_editing ? *typed : nullptr);
+		sample_put_output(req, &view, next_link(req, drawn_no),
+				  is_editing ? *typed : nullptr);
 		*typed = is_editing ? nullptr : *typed;
 		return true;
 	}
@@ -79,7 +80,8 @@ static void show(struct ui_request *req, int status, const char *job_no, const s
 
 	(void)job_no;
 	if (!known) {
-		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such batch.", nullptr));
+		request_error_page(req, HTTP_NOT_FOUND,
+				   tr(req, "There is no such batch.", nullptr));
 		return;
 	}
 	if (!member_bool(known, "is_outdated"))

@@ -122,7 +122,8 @@ static void show_forecast(struct ui_request *req, const struct json *forecast, c
 			     member_int(forecast, "rewritten"));
 	json_put_bool(&req->data, "is_free", n_paid == 0);
 	request_page(req, error ? HTTP_CONFLICT : HTTP_OK, "rerun_forecast",
-		     from_scratch ? tr(req, "Rerun from scratch", nullptr) : tr(req, "Rerun", nullptr));
+		     from_scratch ? tr(req, "Rerun from scratch", nullptr)
+				  : tr(req, "Rerun", nullptr));
 }
 
 static void rerun_get(struct ui_request *req)
@@ -170,8 +171,8 @@ static void rerun_post(struct ui_request *req)
 		if (json_get(result, counts[i]))
 			link = request_link(req, link, counts[i],
 					    arena_int(req->a, member_int(result, counts[i])).p);
-	request_redirect(
-		req, request_link(req, link, "paused", member_bool(result, "paused") ? "1" : nullptr));
+	request_redirect(req, request_link(req, link, "paused",
+					   member_bool(result, "paused") ? "1" : nullptr));
 }
 
 static const char *explain_rejection(struct ui_request *req, const struct evaluation *evaluation)

@@ -210,7 +210,8 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 		 const struct answer *typed, const char *notice)
 {
 	if (!member_bool(view->row, "is_review")) {
-		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such review.", nullptr));
+		request_error_page(req, HTTP_NOT_FOUND,
+				   tr(req, "There is no such review.", nullptr));
 		return;
 	}
 	const char *closed = review_status_text(req, view);
@@ -224,10 +225,10 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 	if (closed || !typed)
 		request_put_typed(req);
 	if (!view->profile) {
-		request_page(
-			req, status, "error",
-			closed ? notice
-			       : tr(req, "This version of draftmill cannot read the job.", nullptr));
+		request_page(req, status, "error",
+			     closed ? notice
+				    : tr(req, "This version of draftmill cannot read the job.",
+					 nullptr));
 		return;
 	}
 	request_put(req, "notice", notice);

@@ -97,9 +97,10 @@ static void score_post(struct ui_request *req)
 			     note))
 		request_redirect(req, "/sample");
 	else
-		request_error_page(req, HTTP_CONFLICT,
-				   refusal ? refusal
-					   : tr(req, "This output can no longer be scored.", nullptr));
+		request_error_page(
+			req, HTTP_CONFLICT,
+			refusal ? refusal
+				: tr(req, "This output can no longer be scored.", nullptr));
 }
 
 const struct page sample_page = {

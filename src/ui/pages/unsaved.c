@@ -51,8 +51,9 @@ static void unsaved_get(struct ui_request *req)
 		req->exchange->status = FORGET;
 		return;
 	}
-	const char *obstacle =
-		member_bool(since, "has_acted") ? nullptr : find_obstacle(req, &view, action, since);
+	const char *obstacle = member_bool(since, "has_acted")
+				       ? nullptr
+				       : find_obstacle(req, &view, action, since);
 
 	if (!obstacle)
 		return;

@@ -287,8 +287,8 @@ static struct verdict wait_for_slot(struct permit *p)
 	const struct lane *lane = p->request->lane;
 
 	p->slot_wait_ms = clock_mono_ms();
-	p->slot_wait = limit_wait(p->service->limit, lane ? lane_requester(lane) : nullptr, &p->claim,
-				  slot_granted, p);
+	p->slot_wait = limit_wait(p->service->limit, lane ? lane_requester(lane) : nullptr,
+				  &p->claim, slot_granted, p);
 	return wait;
 }
 

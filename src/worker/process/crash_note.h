@@ -22,8 +22,7 @@ struct crash_note;
 
 /* Creates the directory if it is missing. Returns ST_INVALID if state_dir_open() rejects it or the
  * disk is full. The caller closes *out. */
-enum status crash_note_open(const char *state_dir, struct crash_note **out,
-			    struct err *err);
+enum status crash_note_open(const char *state_dir, struct crash_note **out, struct err *err);
 void crash_note_close(struct crash_note *); /* removes the file; NULL is fine */
 
 /* Notes the record if there is one, or else the job. NULL and 0 clear the note. */

@@ -23,7 +23,8 @@ void edit_tools_free(struct edit_tools *);
 /* Returns false while the tools are at work on this edit, and starts them if necessary. Otherwise
  * it sets *refusal in @a, without a reason if the edit has passed. */
 [[nodiscard]] bool edit_tools_ask(struct edit_tools *, struct arena *a, const struct profile *,
-		    const struct decision_row *edit, struct decision_refusal *refusal);
+				  const struct decision_row *edit,
+				  struct decision_refusal *refusal);
 
 /* Returns the numbers of the jobs whose edits have no result yet, as an SQL array in @a. */
 struct str edit_tools_busy_jobs(const struct edit_tools *, struct arena *a);

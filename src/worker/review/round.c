@@ -57,7 +57,8 @@ static struct str issues_json(struct arena *a, struct str message, struct str no
 static struct str with_member(struct arena *a, struct str payload, const char *key, struct str json)
 {
 	const struct record larger = {
-		.value = message_with_members(a, payload, (const char *const[]){key, nullptr}, &json)};
+		.value = message_with_members(a, payload, (const char *const[]){key, nullptr},
+					      &json)};
 	struct message m;
 	struct err unused;
 	const bool fits = message_read(a, &larger, &m, &unused) == DEAD_NONE;

@@ -87,8 +87,9 @@ static struct response read_reply(struct run *r, const struct reply *reply)
 	const struct endpoint batch = {.url = "batch",
 				       .is_vendors = service && service->endpoint.is_vendors};
 
-	return client_read_response(r->arena, r->request.call, service ? service->credential : nullptr,
-				    &batch, reply->sent, &reply->http, reply->why);
+	return client_read_response(r->arena, r->request.call,
+				    service ? service->credential : nullptr, &batch, reply->sent,
+				    &reply->http, reply->why);
 }
 
 struct response batch_call_read(struct run *r, const struct batch_call *stored, struct reply *reply)

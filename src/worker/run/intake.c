@@ -145,7 +145,8 @@ static void choose_source(struct run *r, const struct profile *profile)
 	struct job *job = r->job;
 
 	if (!r->source.p && !r->mapping && job->source.p && job_line_owns_ids(profile)) {
-		const struct str own = job_line_source(r->arena, profile, str_c(nullptr), job->batch);
+		const struct str own =
+			job_line_source(r->arena, profile, str_c(nullptr), job->batch);
 
 		r->source = job->source.n ? job->source : own;
 		r->placement.has_profile_source = str_eq(r->source, own);

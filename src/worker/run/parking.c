@@ -142,9 +142,9 @@ static struct budget_need need_of(const struct run *r, enum park_reason reason)
 	const struct job *job = r->loop ? loop_history(r->loop)->job : r->job; /* with excerpts */
 	const struct job_size size = estimate_size(job, r->profile);
 
-	return (struct budget_need){.probable_cost = estimate_cost(&size, nullptr, r->job->batch_api),
-				    .call_reserve =
-					    MAX(size.fix_reserve, r->permit.bill.micro_usd)};
+	return (struct budget_need){
+		.probable_cost = estimate_cost(&size, nullptr, r->job->batch_api),
+		.call_reserve = MAX(size.fix_reserve, r->permit.bill.micro_usd)};
 }
 
 enum run_state run_park(struct run *r, struct park_key key)

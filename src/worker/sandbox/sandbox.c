@@ -39,8 +39,9 @@ void sandbox_child_options(struct arena *a, const struct settings *s, const stru
 		/* Enter the tools directory while we still have permission. */
 		"/usr/bin/env", "--chdir", has_tools ? tools : "/",
 		/* Root becomes nobody. */
-		"setpriv", "--no-new-privs", "--pdeathsig=ALRM", is_root ? "--reuid=65534" : nullptr,
-		is_root ? "--regid=65534" : nullptr, is_root ? "--clear-groups" : nullptr,
+		"setpriv", "--no-new-privs", "--pdeathsig=ALRM",
+		is_root ? "--reuid=65534" : nullptr, is_root ? "--regid=65534" : nullptr,
+		is_root ? "--clear-groups" : nullptr,
 		/* The script needs namespaces to mount in. */
 		"unshare", "--map-root-user", "--mount", "bash", "-c", sandbox_script, "sandbox",
 		worker, seconds, has_tools ? "." : ""};

@@ -21,7 +21,6 @@ void sandbox_child_options(struct arena *a, const struct settings *, const struc
 			   struct child_options *out);
 
 /* Runs the tool on empty input and waits. On ST_INVALID, *err describes the error and the fix. */
-enum status sandbox_self_test(const struct settings *, const struct tool *,
-			      struct err *err);
+enum status sandbox_self_test(const struct settings *, const struct tool *, struct err *err);
 
 #endif

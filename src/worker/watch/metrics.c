@@ -66,10 +66,7 @@ static const struct label {
 	[PARTITION] = {"partition", nullptr, METRIC_PARTITIONS},
 };
 
-#define UNPACK(...)                                                                                \
-	{                                                                                          \
-		__VA_ARGS__                                                                        \
-	}
+#define UNPACK(...) {__VA_ARGS__}
 #define X(name, type, scale, labels, help) {#name, #type, help, scale, UNPACK labels},
 static const struct family {
 	const char *name, *type, *help;

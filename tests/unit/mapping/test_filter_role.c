@@ -29,8 +29,8 @@ static void assert_role(const char *columns, const char *rest, enum filter_role 
 	"Opted Out|Opt-out|OPTOUT|HasOptedOutOfEmail|is_unsubscribed|/after/opted_out|"            \
 	"prefs.doNotContact|Do Not E-Mail|Reminder Opt Out|Unsubscribed via link|Abgemeldet|"      \
 	"Unsubscribe Link Clicked|Not to be contacted|Werbewiderspruch|Nicht kontaktieren|"        \
-	"Désabonné|DÉSINSCRIT|Ne pas contacter|Baja|Dado de baja|No contactar|"                 \
-	"メール配信停止|オプトアウト|同意撤回|"                                   \
+	"Désabonné|DÉSINSCRIT|Ne pas contacter|Baja|Dado de baja|No contactar|"                    \
+	"メール配信停止|オプトアウト|同意撤回|"                                                    \
 	"Consent Withdrawn|No Consent|Einwilligung widerrufen"
 #define CONSENTS                                                                                   \
 	"Consent|GDPRConsent|consent.email|Opt-in|Consent to be contacted|Not Unsubscribed|"       \

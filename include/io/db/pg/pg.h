@@ -58,8 +58,7 @@ void pg_rows_free(struct pg_rows *); /* NULL is fine; pg_n(NULL) is 0 */
 /* ---- both modes ---- */
 
 /* ST_INVALID: libpq cannot parse @conninfo, or it contains a password that is not allowed. */
-enum status pg_conninfo_check(const char *conninfo, bool may_hold_secret,
-			      struct err *err);
+enum status pg_conninfo_check(const char *conninfo, bool may_hold_secret, struct err *err);
 /* Sets a command that runs before each connection attempt, with a 10 s timeout. The first line of
  * its output is the password. @argv must remain valid until exit. NULL: no command. */
 void pg_password_command(const char *const *argv);
@@ -102,8 +101,7 @@ bool pg_failed_with(const struct pg *, const char *sqlstate);
 bool pg_was_refused(const struct pg *);
 /* Checks that each connection has a session of its own, by briefly opening a second one with the
  * same @conninfo. ST_INVALID: a pooler shares its sessions. Also fails like pg_connect(). */
-enum status pg_refuse_shared_sessions(struct pg *, const char *conninfo,
-				      struct err *err);
+enum status pg_refuse_shared_sessions(struct pg *, const char *conninfo, struct err *err);
 
 struct pg_progress {
 	void (*show)(void *owner, int percent, const char *text);

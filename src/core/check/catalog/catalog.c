@@ -117,10 +117,9 @@ struct check_message check_message_about(struct arena *a, struct check_message m
 
 struct str catalog_entry(enum language language, const char *key, const char *suffix)
 {
-	const struct str catalog =
-		language == LANG_JA
-			? (struct str){catalog_ja, sizeof(catalog_ja)}
-			: (struct str){catalog_en, sizeof(catalog_en)};
+	const struct str catalog = language == LANG_JA
+					   ? (struct str){catalog_ja, sizeof(catalog_ja)}
+					   : (struct str){catalog_en, sizeof(catalog_en)};
 	char head[KEY_BYTES_MAX];
 	struct str entry = {0};
 

@@ -14,7 +14,7 @@ struct misplaced_figures {
 		const struct citation *citation; /* the nearest of a source that has the figure */
 		enum interpretation_kind kind;
 		struct str key;
-	} * place; /* for each figure */
+	} *place; /* for each figure */
 };
 
 /* Returns, in @a, the amounts, percentages and full dates that a cited source has only on pages

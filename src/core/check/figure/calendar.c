@@ -17,7 +17,7 @@ enum { MONDAY = 0, FRIDAY = 4, SUNDAY = 6, NAME_BYTES_MAX = 40 };
 enum { HOLIDAYS_MAX = 3 }; /* in one period of business days */
 enum { BUSINESS_DAYS = (2 << FRIDAY) - 1 };
 
-const char *const unit_names[UNIT_OTHER] = {nullptr,    "hour", "day",	    "week",
+const char *const unit_names[UNIT_OTHER] = {nullptr, "hour", "day",	    "week",
 					    "month", "year", "business day"};
 
 struct day quantity_day(struct quantity date)

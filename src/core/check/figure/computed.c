@@ -225,7 +225,8 @@ static bool proves_target(const struct work *w)
  * first. */
 static void read_formula(struct calculator *c, struct work *w)
 {
-	const struct interpretation *amount = w->target->amount.value.p ? &w->target->amount : nullptr;
+	const struct interpretation *amount =
+		w->target->amount.value.p ? &w->target->amount : nullptr;
 	struct work other = *w;
 
 	c->reads_mantissas = false;

@@ -247,8 +247,8 @@ static bool scan_year_first(const struct scanner *s, size_t at, struct scanned *
 {
 	const struct digits d = digits_at(s, at);
 	const size_t marked = mark_end(s, d.end, 'y');
-	const struct word_match era =
-		marked > d.end ? word_before(s, WORD_ERA, at) : (struct word_match){nullptr, at, at};
+	const struct word_match era = marked > d.end ? word_before(s, WORD_ERA, at)
+						     : (struct word_match){nullptr, at, at};
 	int year = 0;
 
 	if (era.word)

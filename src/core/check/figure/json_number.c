@@ -56,8 +56,9 @@ bool scan_json_number(const struct scanner *s, size_t at, struct scanned *f)
 	if (!number)
 		return false;
 	const struct str written = span_text(s->text, number->span);
-	const struct str read = value_read_number(
-		s->arena, nullptr, written, &(struct value_context){.is_json_number = true}, nullptr);
+	const struct str read =
+		value_read_number(s->arena, nullptr, written,
+				  &(struct value_context){.is_json_number = true}, nullptr);
 	const struct str value = read.p ? read : written;
 	const struct str precise = str_has_any(written, "eE") ? value : written;
 	const struct str key = number->key.n ? text_snake_case(s->arena, number->key) : STR_OF("");

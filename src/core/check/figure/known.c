@@ -461,7 +461,8 @@ struct str known_source(struct arena *a, struct evidence *e, const struct scanne
 {
 	for (const struct interpretation *r = f->interpretation;
 	     r < f->interpretation + f->n_interpretation; r++) {
-		const struct entry *original = r->is_guess ? nullptr : original_of(a, e, f, r, cited);
+		const struct entry *original =
+			r->is_guess ? nullptr : original_of(a, e, f, r, cited);
 
 		if (original)
 			return original->text->source;

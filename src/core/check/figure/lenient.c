@@ -179,7 +179,8 @@ struct str lenient_source(struct arena *a, struct evidence *e, const struct scan
 		    !is_only_part(known.variable, r) && !is_named_otherwise(a, known.variable, r))
 			return arena_printf(a, "variables.%.*s", STR_ARG(known.variable->name));
 
-	const struct variable *v = r->kind == INTERPRETATION_MONEY ? find_in_cents(a, e, r) : nullptr;
+	const struct variable *v =
+		r->kind == INTERPRETATION_MONEY ? find_in_cents(a, e, r) : nullptr;
 
 	return v ? arena_printf(a, "variables.%.*s", STR_ARG(v->name)) : str_c(nullptr);
 }

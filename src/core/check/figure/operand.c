@@ -336,7 +336,8 @@ static bool find_in_job(struct lookup *l)
 			if (r->kind == INTERPRETATION_DATE
 				    ? !accept_date(l, r->date)
 				    : !accept_amount(l, r->kind,
-						     r->currencies.n ? r->currencies : str_c(nullptr)))
+						     r->currencies.n ? r->currencies
+								     : str_c(nullptr)))
 				continue;
 			if (is_distinctive(l->wanted, r) &&
 			    is_certainly(l->c, l->out, known.variable))

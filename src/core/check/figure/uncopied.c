@@ -211,8 +211,8 @@ static struct placed place(const struct scanner *s, struct evidence *evidence, s
 			       .n_digit = count_whole_digits(r),
 			       .is_duration = r->durations != 0,
 			       .is_copied = !is_malformed && is_copied,
-			       .is_given =
-				       known_source(s->arena, evidence, &f, ALL_SOURCES).p != nullptr,
+			       .is_given = known_source(s->arena, evidence, &f, ALL_SOURCES).p !=
+					   nullptr,
 			       .unit = r->unit,
 			       .before = neighbor(s, f.at, false),
 			       .after = neighbor(s, f.end, true)};

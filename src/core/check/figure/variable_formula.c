@@ -30,7 +30,7 @@ struct computation {
 };
 
 #define PROBLEM(c, ...)                                                                            \
-	ERR_SET(*(c)->declared->problem.text ? nullptr : &(c)->declared->problem,                     \
+	ERR_SET(*(c)->declared->problem.text ? nullptr : &(c)->declared->problem,                  \
 		(struct quantity){0}, __VA_ARGS__)
 
 /* ---- operands ---- */

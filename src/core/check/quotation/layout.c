@@ -288,7 +288,8 @@ static void find_footnotes(struct layout *l, struct key_line *first, struct key_
  * string. Sets *is_bare if the line has nothing else. */
 static struct str page_number_of(const struct layout *l, const struct key_line *line, bool *is_bare)
 {
-	static const char *const before[] = {"", "-", "page", "p", "seite", "página", "第", nullptr};
+	static const char *const before[] = {"",      "-",	"page", "p",
+					     "seite", "página", "第",	nullptr};
 	static const char *const after[] = {"", "-", "page", "ページ", "頁", "页", nullptr};
 	static const char *const of[] = {"/", "of", "von", "sur", "de", nullptr};
 	const struct str key = key_of(l, line), text = source_of(l, line);

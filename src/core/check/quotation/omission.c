@@ -33,7 +33,8 @@ static const char *const other_negations[] = {
 	"ne", "ni", "sans", "aucun", "aucune", "sin", "ningún", "ninguna", "ninguno", "jamás",
 	"tampoco", "senza", "mai", "nessun", "nessuna", "nem", "sem", "nenhum", "nenhuma",
 	"geen", "zonder", "ej", "aldrig", "ingen", "utan", "bez", "nigdy",
-	"нет", "ни", "без", "никогда", "안", "δεν", "değil", "לא", "لا", "لن", "لم", "नहीं", nullptr};
+	"нет", "ни", "без", "никогда", "안", "δεν", "değil", "לא", "لا", "لن", "لم", "नहीं",
+	nullptr};
 /* These are found inside words, and the first three may follow a verb. */
 static const char *const unspaced_negations[] = {
 	"ない", "なかっ", "ません", "なく", "せず", "れず", "らず", "わず", "きず",

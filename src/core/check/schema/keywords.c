@@ -67,7 +67,8 @@ static const char *flaw_of(const struct json_node *value, enum shape shape)
 	case LIST:
 		return types == SCHEMA_ARRAY ? nullptr : "must be a list";
 	case BRANCHES:
-		return types == SCHEMA_ARRAY && value->n_child ? nullptr : "must be a list of schemas";
+		return types == SCHEMA_ARRAY && value->n_child ? nullptr
+							       : "must be a list of schemas";
 	case NAMES:
 		return has_only_strings(value) ? nullptr : "must be a list of the members' names";
 	case MAP:

@@ -81,7 +81,8 @@ static struct schema_violation violation_of(struct arena *a, const struct value_
 
 	if (b->id == MSG_missing_member) {
 		path = json_path_member(a, path, b->text);
-		public = json_path_member(a, public, b->text);
+	      public
+		= json_path_member(a, public, b->text);
 	}
 	return (struct schema_violation){.node = b->node,
 					 .path = path,
@@ -104,7 +105,8 @@ struct schema_violations schema_violations_of(struct arena *a, const struct sche
 	if (left.steps < 0 || v.distance == 0)
 		v.distance += UNFINISHED;
 
-	const struct value_schema *described = v.n_breach ? schema_describe(a, schema, root) : nullptr;
+	const struct value_schema *described =
+		v.n_breach ? schema_describe(a, schema, root) : nullptr;
 
 	if (v.n_breach == 0) /* the steps ran out, or the first walk could not decide a pattern */
 		v.breach[v.n_breach++] = (struct breach){.id = MSG_costly_value, root, schema};

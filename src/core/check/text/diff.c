@@ -205,7 +205,7 @@ static void keep_common_words(struct arena *scratch, struct tokens *before, stru
 	const size_t n_id = assign_ids(scratch, before, after, x, y);
 	const size_t n_block = (x->n + BLOCK_BITS - 1) / BLOCK_BITS;
 	/* For each id, the bits of its positions in x. */
-	uint64_t *where = arena_array(scratch, uint64_t, n_id * n_block);
+	uint64_t *where = arena_array(scratch, uint64_t, n_id *n_block);
 	uint64_t *row = arena_array(scratch, uint64_t, (y->n + 1) * n_block);
 
 	for (size_t i = 0; i < x->n; i++)
@@ -330,7 +330,8 @@ static void put_middle(struct runs *r, const struct tokens *before, const struct
 		const size_t first = i;
 		while (i < before->n && j < after->n && before->kept[i] && after->kept[j])
 			i++, j++;
-		if (!left_between || !diff_by(r, deleted, inserted, word_end, left_between, nullptr)) {
+		if (!left_between ||
+		    !diff_by(r, deleted, inserted, word_end, left_between, nullptr)) {
 			put_run(r, DIFF_DELETED, deleted);
 			put_run(r, DIFF_INSERTED, inserted);
 		}

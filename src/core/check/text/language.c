@@ -379,7 +379,7 @@ const char *language_of(struct arena *scratch, struct str s)
 	const size_t n_most = MIN(s.n, LANGUAGE_CHARACTERS_MAX);
 	int32_t *text = arena_array(scratch, int32_t, n_most);
 	int n = drop_latin(text, read_text(s, text));
-	int32_t *node = arena_array(scratch, int32_t, GRAM_MAX * n);
+	int32_t *node = arena_array(scratch, int32_t, GRAM_MAX *n);
 	struct sampler sampler = {.table = table_open(), .node = node};
 
 	sampler.n = read_grams(&sampler.table, text, n, node);

@@ -43,9 +43,9 @@ static const struct citation *advance(struct walk *w, int64_t at)
 /* Whether the sentence of @c, the last citation before the block at @at, announces the block. */
 static bool announces(const struct walk *w, const struct citation *c, int64_t at)
 {
-	static const char *const signs[] = {
-		"as follows", "the following", "says this", "states this",
-		"wie folgt",  "次の",	       "以下の",    nullptr};
+	static const char *const signs[] = {"as follows",  "the following", "says this",
+					    "states this", "wie folgt",	    "次の",
+					    "以下の",	   nullptr};
 	const struct str sentence = span_text(w->text, c->sentence);
 	struct str tail = between(w, span_end(c->bracket), at);
 	struct str next = between(w, span_end(c->sentence), at);

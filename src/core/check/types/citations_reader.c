@@ -440,7 +440,8 @@ static size_t read_bracket(struct search *s, size_t at, size_t from, struct str 
 	if (!exists(s, content) && !check_content(s, content, !is_subscript && !s->closers))
 		return end;
 
-	struct quoted *last = s->quoted.n ? (struct quoted *)(s->quoted.p + s->quoted.n) - 1 : nullptr;
+	struct quoted *last =
+		s->quoted.n ? (struct quoted *)(s->quoted.p + s->quoted.n) - 1 : nullptr;
 
 	if (last && (quotation_has_enough_words(s->quotation) || is_attributed(s, last, at)))
 		last->bracket_at = (int64_t)at;

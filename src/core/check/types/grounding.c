@@ -548,7 +548,8 @@ static bool is_supplied(struct search *s, struct str value)
 		s->supplied = (const void *)arena_take(s->scratch, &all).p;
 		qsort((void *)s->supplied, s->n_supplied, sizeof(struct str), str_order);
 	}
-	return bsearch(&value, s->supplied, s->n_supplied, sizeof(struct str), str_order) != nullptr;
+	return bsearch(&value, s->supplied, s->n_supplied, sizeof(struct str), str_order) !=
+	       nullptr;
 }
 
 static bool has_bare(struct search *s, struct str magnitude)

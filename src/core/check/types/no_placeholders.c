@@ -103,7 +103,7 @@ static const struct pair {
 
 /* 会社名, お客様の名前, 電話番号2. But 3名 and 数名 count people, and 匿名 is a word. */
 #define JAPANESE_FIELD                                                                             \
-	NOT_ASCII ".*(?:名前|氏名|番号|住所|日付|日時|役職|連絡先"                \
+	NOT_ASCII ".*(?:名前|氏名|番号|住所|日付|日時|役職|連絡先"                                 \
 		  "|.[^\\d０-９一二三四五六七八九十百千数]名)\\d*$"
 
 /* Typical form fields: "Your Name", "COMPANY", "insert the new date". Not "see page 3". */
@@ -133,7 +133,7 @@ static const struct pair {
 
 /* "insert location", "insert the new date and time". Not "insert the card into your phone". */
 #define INSERT                                                                                     \
-	"(?i)insert (?:.* here$|link |(?:[\\w'’-]+ ){0,3}"                                       \
+	"(?i)insert (?:.* here$|link |(?:[\\w'’-]+ ){0,3}"                                         \
 	"(?:" ASKED "|location|venue|code|deadline|detail|reason|salary|topic)s?"                  \
 	"(?:$|[,/]| (?:and|or|of) ))"
 /* Round brackets nearly always explain the word before them, but these stand in place of one. */

@@ -23,8 +23,8 @@ enum ending { ENDING_POLITE, ENDING_PLAIN, N_ENDINGS, ENDING_NONE = N_ENDINGS };
 #define KANJI "[\\x{3400}-\\x{9FFF}々]"
 /* 高い is an adjective, but 願い is a noun. 早く is an adverb, but 書く is a verb. */
 #define ADJECTIVE                                                                                  \
-	"[高安良善悪長短多早速遅強弱重軽深浅近遠広狭"                         \
-	"若古暑寒熱冷痛辛甘苦旨低薄厚太細無赤青白黒"                          \
+	"[高安良善悪長短多早速遅強弱重軽深浅近遠広狭"                                              \
+	"若古暑寒熱冷痛辛甘苦旨低薄厚太細無赤青白黒"                                               \
 	"丸暗明臭怖眠鋭鈍固硬堅緩尊賢]"
 
 /* The first row that matches the last letters wins. Each alternative must have a fixed length,
@@ -55,7 +55,7 @@ enum { N_ROWS = ARRAY_LEN(endings) };
 
 /* These may follow an ending: ですよね is です, and 行くから is 行く. */
 static const char *const particles[] = {
-	"けれども", "けれど", "から", "ので", "のに", "けど", "って", "よ", "ね", "か",
+	"けれども", "けれど", "から", "ので", "のに", "けど", "って", "よ", "ね",   "か",
 	"な",	    "わ",     "ぞ",   "ぜ",   "の",   "さ",   "が",   "し", nullptr};
 
 /* The bullet or number of a list item. */

@@ -14,14 +14,14 @@
 #define COLON "[\\h*_]*+[:：][\\h*_]*+"
 #define SUBJECT                                                                                    \
 	"(?i:(?:e-?mail[ -])?(?:subject(?: line)?|betreff(?:zeile)?)|objet|sujet|asunto|assunto"   \
-	"|oggetto|onderwerp|emne|ämne|aihe|temat|předmět|tárgy|subiect|konu|subjek"            \
-	"|тема|θέμα|件名|題名|主题|主題|主旨|제목"                             \
+	"|oggetto|onderwerp|emne|ämne|aihe|temat|předmět|tárgy|subiect|konu|subjek"                \
+	"|тема|θέμα|件名|題名|主题|主題|主旨|제목"                                                 \
 	"|الموضوع|נושא|विषय)"
 #define LABEL MARKUP "(?:" SUBJECT COLON "|【" SUBJECT "】\\h*+)"
 #define OTHER_HEADER MARKUP "(?i:to|from|cc|bcc|date)" COLON ".*+\\s++"
 /* "Sure! Here's a sample email:", and perhaps a rule below it */
 #define PREAMBLE                                                                                   \
-	"(?i:(?:sure|certainly|of course|absolutely)\\b|here(?:['’]s| is) an? .{0,60}e-?mail)"   \
+	"(?i:(?:sure|certainly|of course|absolutely)\\b|here(?:['’]s| is) an? .{0,60}e-?mail)"     \
 	".{0,400}+\\s++(?:[-*=`]{3,}+\\s++)?"
 #define HEADERS "\\s*+(?:" PREAMBLE ")?(?:" OTHER_HEADER "){0,5}" LABEL ".*+"
 

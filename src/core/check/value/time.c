@@ -345,7 +345,10 @@ static bool take_in_figures(struct str *s, struct civil_time *t)
 {
 	if (!take_number(s, 1, 2, &t->day))
 		return false;
-	const char *separator = take(s, "-") ? "-" : take(s, "/") ? "/" : take(s, ".") ? "." : nullptr;
+	const char *separator = take(s, "-")   ? "-"
+				: take(s, "/") ? "/"
+				: take(s, ".") ? "."
+					       : nullptr;
 
 	return separator && take_number(s, 1, 2, &t->month) && take(s, separator) &&
 	       take_number(s, 4, 4, &t->year);

@@ -9,10 +9,12 @@
 #include "core/check/value/parsers.h"
 
 const char *const variable_type_names[] = {
-	[VARIABLE_STRING] = "string",	  [VARIABLE_NAME] = "name",   [VARIABLE_NUMBER] = "number",
-	[VARIABLE_PERCENT] = "percent",	  [VARIABLE_MONEY] = "money", [VARIABLE_DATE] = "date",
-	[VARIABLE_DATETIME] = "datetime", [VARIABLE_EMAIL] = "email", [VARIABLE_URL] = "url",
-	[VARIABLE_BOOLEAN] = "boolean",	  [N_VARIABLE_TYPES] = nullptr,
+	[VARIABLE_STRING] = "string",	  [VARIABLE_NAME] = "name",
+	[VARIABLE_NUMBER] = "number",	  [VARIABLE_PERCENT] = "percent",
+	[VARIABLE_MONEY] = "money",	  [VARIABLE_DATE] = "date",
+	[VARIABLE_DATETIME] = "datetime", [VARIABLE_EMAIL] = "email",
+	[VARIABLE_URL] = "url",		  [VARIABLE_BOOLEAN] = "boolean",
+	[N_VARIABLE_TYPES] = nullptr,
 };
 
 static const struct type {

@@ -48,10 +48,12 @@ static const struct phrases {
 	{WORDS("zh", "yue"), WORDS("此致", "敬礼", "祝好", "祝福", "问候"), WORDS(nullptr)},
 };
 /* These are also ordinary words, so they only tell the language of a line that is a closing. */
-static const char *const english_ends[] = {"best", "thanks", "thank you", "warmly", "soon", nullptr};
+static const char *const english_ends[] = {
+	"best", "thanks", "thank you", "warmly", "soon", nullptr};
 static const char *const unfinished_ends[] = {
 	"is", "are", "has", "includes", "contains", "at", "by", "from", "to", "with", nullptr};
-static const char *const abbreviations[] = {"co.", "corp.", "inc.", "jr.", "ltd.", "ltda.", nullptr};
+static const char *const abbreviations[] = {
+	"co.", "corp.", "inc.", "jr.", "ltd.", "ltda.", nullptr};
 static const char *const postscript_starts[] = {
 	"p.s", "p. s.", "p.-s", "p/s", "p.p.s", "ps:", "ps.", "ps ", "p.d.", "p. d.", "pd:", "n.b.",
 	"nb:", "追伸", "附言", "又及", "추신", nullptr};

@@ -42,7 +42,7 @@ struct rendered render_field(struct arena *a, struct filling, struct str field, 
 			     struct str draft);
 
 /* Checks that this is safe with the job's values. Errors are as for job_bind(), in s->err. */
-[[nodiscard]] enum dead_reason validate_template(struct screening *s, struct str field, struct str template,
-				   struct str draft);
+[[nodiscard]] enum dead_reason validate_template(struct screening *s, struct str field,
+						 struct str template, struct str draft);
 
 #endif

@@ -84,7 +84,8 @@ static void add_check_rule(const struct rendering *r, struct rules *rules,
 		.derived = profile_derived_policy(r->profile),
 		.for_critic = r->call->role == ROLE_CRITIC,
 		.for_repair = r->call->is_repair && r->call->role == ROLE_REFINER,
-		.evidence = grounding_is_narrow(check) ? history_evidence(r->history, r->a) : nullptr};
+		.evidence =
+			grounding_is_narrow(check) ? history_evidence(r->history, r->a) : nullptr};
 	struct buf text = BUF(PROMPT_BYTES_MAX);
 
 	if (r->out->full)

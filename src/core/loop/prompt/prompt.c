@@ -363,7 +363,8 @@ void prompt_write(const struct history *history, const struct call *call, struct
 			      .profile = p,
 			      .job = history->job,
 			      .call = call,
-			      .draft = call->draft_no < 0 ? nullptr : &history->draft[call->draft_no],
+			      .draft = call->draft_no < 0 ? nullptr
+							  : &history->draft[call->draft_no],
 			      .is_brief = call->is_repair && call->role == ROLE_REFINER &&
 					  !refinement_needs_data(history->refinement)};
 	struct str system, user;

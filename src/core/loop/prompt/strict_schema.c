@@ -36,10 +36,10 @@ struct variant {
 	int first; /* of an object: the member that is written first */
 };
 
-static const unsigned type_of[] = {
-	[JSON_NULL] = SCHEMA_NULL,     [JSON_BOOL] = SCHEMA_BOOLEAN,  [JSON_INT] = SCHEMA_INTEGER,
-	[JSON_DOUBLE] = SCHEMA_NUMBER, [JSON_STRING] = SCHEMA_STRING, [JSON_ARRAY] = SCHEMA_ARRAY,
-	[JSON_OBJECT] = SCHEMA_OBJECT};
+static const unsigned type_of[] = {[JSON_NULL] = SCHEMA_NULL,	  [JSON_BOOL] = SCHEMA_BOOLEAN,
+				   [JSON_INT] = SCHEMA_INTEGER,	  [JSON_DOUBLE] = SCHEMA_NUMBER,
+				   [JSON_STRING] = SCHEMA_STRING, [JSON_ARRAY] = SCHEMA_ARRAY,
+				   [JSON_OBJECT] = SCHEMA_OBJECT};
 
 /* ---- descriptions ---- */
 

@@ -76,8 +76,8 @@ enum status prompt_check(struct str text, struct err *err)
 
 enum status prompt_check_rubric(struct str rubric, enum language language, struct err *err)
 {
-	static const struct str examples[] = {
-		[LANG_EN] = STR("Example: "), [LANG_JA] = STR("例: ")};
+	static const struct str examples[] = {[LANG_EN] = STR("Example: "),
+					      [LANG_JA] = STR("例: ")};
 	enum { LINES = 5 };
 	struct str rest = str_trim(rubric), line;
 

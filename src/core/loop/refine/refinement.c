@@ -38,7 +38,8 @@ static struct str new_edit(struct arena *a, const struct refinement *refinement,
 	struct str old = span_text(draft->text, span->range);
 
 	if (edit_span_is_value(refinement, span))
-		return edit.p && value_edit_json(a, refinement, span, edit).p ? edit : str_c(nullptr);
+		return edit.p && value_edit_json(a, refinement, span, edit).p ? edit
+									      : str_c(nullptr);
 	if (refinement->whole && (draft_root(draft) || !draft->n_field)) {
 		old = draft_body(draft);
 		edit = answer_body(rewrite);

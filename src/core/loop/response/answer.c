@@ -595,13 +595,11 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 /* Whether @text has no letters or digits, or only one of the words that models write for null. */
 static bool says_nothing(struct arena *a, struct str text)
 {
-	static const char *const words[] = {"",		  "0",	       "false",
-					    "na",	  "nil",       "no",
-					    "none",	  "null",      "notapplicable",
-					    "noreason",	  "notneeded", "nothing",
-					    "empty",	  "undefined", "なし",
-					    "無し",	  "特になし",  "該当なし",
-					    "ありません", "不要",      nullptr};
+	static const char *const words[] = {
+		"",	      "0",	   "false",	    "na",	"nil",	     "no",
+		"none",	      "null",	   "notapplicable", "noreason", "notneeded", "nothing",
+		"empty",      "undefined", "なし",	    "無し",	"特になし",  "該当なし",
+		"ありません", "不要",	   nullptr};
 	const struct str folded = text_fold(a, text);
 	struct buf letters = BUF(SIZE_MAX / 2);
 

@@ -43,7 +43,8 @@ static const char claim_sql[] =
 
 static void on_claimed(struct coordinator *f, struct op *op)
 {
-	static const char *const states[] = {"gathered", "creating", "running", "collected", nullptr};
+	static const char *const states[] = {"gathered", "creating", "running", "collected",
+					     nullptr};
 	enum {
 		NO,
 		CLAIM_NO,

@@ -70,7 +70,8 @@ static struct review *read_review(struct coordinator *f, const struct op *op, in
 	r->excerpts = arena_str(a, pg_text(job, 0, after_job + EXCERPTS));
 	r->ending = (struct review_ending){
 		.job = &r->job,
-		.outcome_head = stored_head.n == SHA_BYTES ? (const uint8_t *)stored_head.p : nullptr,
+		.outcome_head =
+			stored_head.n == SHA_BYTES ? (const uint8_t *)stored_head.p : nullptr,
 		.closed_reason = arena_str(a, pg_text(job, 0, after_job + CLOSED_REASON)),
 		.at_ms = clock_unix_ms()};
 	if (!pg_n(decision))

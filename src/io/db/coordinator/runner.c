@@ -110,7 +110,8 @@ static void start(struct op *op)
 	op->sent_mono_ms = clock_mono_ms();
 	op->error = nullptr;
 	if (op->kind->rolled_back)
-		pg_send(op->runner->pg, nullptr, "begin isolation level read committed", nullptr, 0);
+		pg_send(op->runner->pg, nullptr, "begin isolation level read committed", nullptr,
+			0);
 	for (const struct op_statement *s = op->kind->statement; s->name; s++)
 		op_send_with(op, s, op->param, op->n_param);
 	op_then(op, op->kind->finish);

@@ -297,7 +297,8 @@ static enum status check(struct pg *pg, PGresult *r, struct pg_rows **rows, stru
 enum status pg_query(struct pg *pg, const char *sql, const char *const *param, int n_param,
 		     struct pg_rows **out, struct err *err)
 {
-	const bool was_sent = PQsendQueryParams(pg->conn, sql, n_param, nullptr, param, nullptr, nullptr, 0);
+	const bool was_sent =
+		PQsendQueryParams(pg->conn, sql, n_param, nullptr, param, nullptr, nullptr, 0);
 
 	if (out)
 		*out = nullptr;

@@ -45,7 +45,8 @@ struct str tool_call_text(struct arena *a, const struct json *arguments)
 void response_end_with_calls(struct arena *a, const char *const *normal, struct str text,
 			     struct tool_calls calls, struct response *out)
 {
-	static const char *const after_call[] = {"tool_calls", "function_call", "tool_use", nullptr};
+	static const char *const after_call[] = {"tool_calls", "function_call", "tool_use",
+						 nullptr};
 	struct err err;
 
 	if (calls.n == 1) {

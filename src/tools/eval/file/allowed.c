@@ -182,7 +182,8 @@ static const char *objection_of(struct arena *a, const struct schema *schema,
 	if (schema->n_choice)
 		return choice_objection(a, schema, label);
 	if (label->kind == JSON_NULL)
-		return schema->types & SCHEMA_NULL ? nullptr : "is null, but the schema needs a value";
+		return schema->types & SCHEMA_NULL ? nullptr
+						   : "is null, but the schema needs a value";
 	if (label->kind == JSON_OBJECT && schema->types & SCHEMA_OBJECT)
 		return members_objection(a, schema, label);
 	if (label->kind != JSON_ARRAY || !(schema->types & SCHEMA_ARRAY))
@@ -230,7 +231,8 @@ const char *label_objection(struct arena *a, const struct profile *profile, stru
 	const struct schema *schema = profile->schema;
 
 	if (!schema)
-		return label->kind == JSON_NULL ? "is null, but every output has this field" : nullptr;
+		return label->kind == JSON_NULL ? "is null, but every output has this field"
+						: nullptr;
 	if (path.n == 1 && path.step[0].key.p &&
 	    str_row(path.step[0].key, profile->template, profile->n_template))
 		return nullptr; /* the schema describes only the part that the model writes */

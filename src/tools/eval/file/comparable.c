@@ -123,7 +123,8 @@ static struct comparable comparable_of(struct arena *a, const struct json_node *
 		c.child = arena_array(a, struct comparable, node->n_child);
 		JSON_FOR_CHILDREN(child, node)
 			c.child[c.n_child++] = comparable_of(
-				a, child, described ? described + (child - node) : nullptr, notation);
+				a, child, described ? described + (child - node) : nullptr,
+				notation);
 		return c;
 	}
 	c.folded = fold(a, c.text);

@@ -72,7 +72,8 @@ static const struct criterion_verdict *read_verdicts(struct arena *a, const stru
 
 		if (!json_get_str(json_get(given, name), "answer", &answer) ||
 		    !json_get_str(json_get(given, name), "reason", &reason))
-			return ERR_SET(err, nullptr, "criteria.%s needs a reason and an answer", name);
+			return ERR_SET(err, nullptr, "criteria.%s needs a reason and an answer",
+				       name);
 		verdict[i] = (struct criterion_verdict){strcasecmp(answer.p, "yes") == 0,
 							arena_str(a, reason)};
 		if (!verdict[i].is_met && strcasecmp(answer.p, "no") != 0)
@@ -176,7 +177,8 @@ static enum question_state read_answer(void *owner, struct question *q,
 		is_valid = around.after.n ? ERR_SET(&err, false, UNWRAP_TEXT_FOLLOWS)
 					  : store_verdicts(owner, q, object, &err);
 	json_free(object);
-	q->why_unreadable = is_valid ? str_c(nullptr) : arena_str(q->history.arena, str_c(err.text));
+	q->why_unreadable =
+		is_valid ? str_c(nullptr) : arena_str(q->history.arena, str_c(err.text));
 	return is_valid ? QUESTION_ANSWERED : QUESTION_UNREADABLE;
 }
 

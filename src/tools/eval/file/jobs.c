@@ -59,7 +59,8 @@ static void add_file(struct digest *key, const char *path)
 	struct stat status;
 	char block[BUFSIZ];
 	size_t n;
-	FILE *file = stat(path, &status) == 0 && S_ISREG(status.st_mode) ? fopen(path, "re") : nullptr;
+	FILE *file =
+		stat(path, &status) == 0 && S_ISREG(status.st_mode) ? fopen(path, "re") : nullptr;
 
 	while (file && (n = fread(block, 1, sizeof(block), file)) > 0)
 		digest_bytes(key, (struct str){block, n});

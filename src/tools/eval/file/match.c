@@ -23,7 +23,7 @@ static bool is_code(const struct comparable *c)
 /* Many words are also the code of a currency, as in "TOP 10" and "10 KGS". */
 static bool has_doubtful_unit(const struct comparable *c)
 {
-	static const char *const common[] = {"%",   "USD", "EUR", "GBP", "JPY", "CHF",
+	static const char *const common[] = {"%",   "USD", "EUR", "GBP", "JPY",	 "CHF",
 					     "CAD", "AUD", "CNY", "INR", nullptr};
 
 	return c->unit.p && str_among(c->unit, common) < 0 && str_find(c->text, c->unit, 0) >= 0;

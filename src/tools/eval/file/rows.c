@@ -258,8 +258,9 @@ static void mark_history(struct reader *r)
 	struct eval *e = r->e;
 
 	for (int64_t no = 0; r->past_dates && no < r->n_numbers; no++) {
-		struct row_job *job =
-			r->by_no[no] && r->by_no[no]->job ? &r->by_no[no]->job[r->profile] : nullptr;
+		struct row_job *job = r->by_no[no] && r->by_no[no]->job
+					      ? &r->by_no[no]->job[r->profile]
+					      : nullptr;
 
 		if (!job || job->state != JOB_VALID)
 			continue;

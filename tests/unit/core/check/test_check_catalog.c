@@ -14,7 +14,7 @@
 #define EVIDENCE                                                                                   \
 	TYPE("citations", ", \"quote\": \"quote\", \"page\": \"page\", \"source\": \"source\"")
 #define TEN_WORDS "aaa aaa aaa aaa aaa aaa aaa aaa aaa aaaa" /* 40 characters */
-#define GERMAN                                                                                       \
+#define GERMAN                                                                                     \
 	"Vielen Dank für Ihre Nachricht. Wir haben die Rechnung noch einmal geprüft und schicken " \
 	"Ihnen in den nächsten Tagen eine neue, auf der auch die richtige Anschrift steht."
 

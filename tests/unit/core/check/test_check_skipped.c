@@ -4,7 +4,7 @@
  */
 #include "check_fixture.h"
 
-#define GERMAN                                                                                        \
+#define GERMAN                                                                                     \
 	"Vielen Dank für Ihre Nachricht. Wir haben den Tarif wie gewünscht geändert und schicken " \
 	"Ihnen die neue Rechnung in den nächsten Tagen mit der Post zu."
 #define ENGLISH                                                                                    \

@@ -23,7 +23,7 @@
 	"{'language': '%s', 'task': 'Allow 10 days, or 3 months. Add eight guests.', 'variables': {" \
 	"'list': 118500, 'offer': 112575, 'seat': 49.99, 'fee': 100, 'seats': 35, 'vat': 19,"        \
 	"'old_vat': 16, 'sent': '2026-12-28', 'renewal': '2027-01-31', 'terms': '45 days',"          \
-	"'peso_kg': 313, 'area': '72 m²', 'yearly': '316,810円（税込）',"                      \
+	"'peso_kg': 313, 'area': '72 m²', 'yearly': '316,810円（税込）',"                            \
 	"'visits': [{'n': 310}, {'n': 420}, {'n': 530}, {'n': 640}, {'n': 750}]},"                   \
 	"'sources': [{'id': 'q', 'text': 'Revenue was $1,234,567. Sold: 4200. Rates: 12.5 and 10.1.'}]}"
 

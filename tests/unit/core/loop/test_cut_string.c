@@ -35,7 +35,7 @@ static void other_endings_are_whole(void **state)
 	static const char *const texts[] = {
 		"It arrives on Monday. ", "It arrives on Monday",  "Best regards, ",
 		"A line break follows  ", "It costs 25 ",	   "Sign here: ____ ",
-		"With love ❤️ ",	  "It ends with a line\n", "ありがとうございます。 ",
+		"With love ❤️ ",		  "It ends with a line\n", "ありがとうございます。 ",
 	};
 
 	for (size_t i = 0; i < COUNT(texts); i++)
