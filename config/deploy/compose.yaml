@@ -14,7 +14,7 @@ x-files:
 
 services:
   kafka:
-    image: apache/kafka:4.1.0
+    image: apache/kafka:4.4.0
     ulimits: *no-core-dumps
     restart: unless-stopped
     environment:
@@ -35,14 +35,15 @@ services:
       retries: 12
 
   postgres:
-    image: postgres:17
+    image: postgres:${POSTGRES_VERSION:-18} # A volume opens only with the version that made it.
     ulimits: *no-core-dumps
     restart: unless-stopped
     environment:
+      PGDATA: /data # The default differs between versions.
       POSTGRES_DB: draftmill
       POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:?see config/manual/containers.md}
     shm_size: 256mb
-    volumes: ["postgres:/var/lib/postgresql/data"]
+    volumes: ["postgres:/data"]
     healthcheck:
       test: pg_isready --host postgres # the first start listens only on a socket while it sets up
       interval: 5s
@@ -135,7 +136,7 @@ services:
 
   # The web UI has no user accounts, so this proxy checks the passwords in the file `users`.
   proxy:
-    image: nginxinc/nginx-unprivileged:1.28
+    image: nginxinc/nginx-unprivileged:1.30
     ulimits: *no-core-dumps
     restart: unless-stopped
     depends_on: [ui]

@@ -142,7 +142,7 @@ spec:
             capabilities: {drop: [ALL]}
             seccompProfile: {type: RuntimeDefault}
         - name: proxy
-          image: nginxinc/nginx-unprivileged:1.28
+          image: nginxinc/nginx-unprivileged:1.30
           ports: [{name: http, containerPort: 8080}]
           readinessProbe:
             tcpSocket: {port: http}

@@ -3,6 +3,7 @@
 import base64
 import os
 import pathlib
+import re
 import shutil
 import types
 
@@ -20,7 +21,7 @@ STAND_INS = {"kafka": "kafka", "postgres": "postgres", "proxy": "nginx"}  # serv
 @pytest.fixture(params=["real", "stand-in"])
 def servers(request, own_network):
     for service, target in STAND_INS.items():
-        image = f"docker.io/{SERVICES[service]['image']}"
+        image = "docker.io/" + re.sub(r"\${\w+:-(.*)}", r"\1", SERVICES[service]["image"])
         if request.param == "stand-in":
             build = f"build {HOST_NETWORK} --target {target} -t {image} tests/container/stand-ins"
             podman(build, timeout_s=BUILD_S)

@@ -231,3 +231,9 @@ def test_the_web_ui_on_kubernetes(own_stack):
     subprocess.run([*curl, "http://localhost/new-batch"], check=True)  # only for operators
     assert resource.prlimit(server.pid, resource.RLIMIT_CORE) == (0, 0)
     assert server.terminate() == 0
+
+
+def test_compose_runs_the_version_of_kafka_that_is_tested():
+    image = yaml.safe_load((DEPLOY / "compose.yaml").read_text())["services"]["kafka"]["image"]
+    tested = re.search(r"KAFKA=(\S+) tests/run kafka", pathlib.Path(ROOT, "Makefile").read_text())
+    assert image == f"apache/kafka:{tested[1]}"
