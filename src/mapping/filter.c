@@ -530,7 +530,8 @@ static void add_finding(struct mapper *m, int i, struct cell cell, enum truth tr
 
 static void explain_drop(struct mapper *m, const struct filter_condition *c, struct err *why)
 {
-	err_set(why, ST_INVALID, "does not meet the filter's %s", predicate_text(m->a, &c->test).p);
+	(void)err_set(why, ST_INVALID, "does not meet the filter's %s",
+		      predicate_text(m->a, &c->test).p);
 }
 
 /* @row and @drops are NULL for an event. */
@@ -577,7 +578,7 @@ static enum filter_verdict filter_row(struct mapper *m, const struct filter_surv
 			count_drop(drops, m->input, c,
 				   (inherits ? cell_at(m, c, context[i].other) : cell).operand);
 		}
-		err_copy(why, ST_INVALID, &problem);
+		(void)err_copy(why, ST_INVALID, &problem);
 		err_in(why, "%s", c->column.p);
 	}
 	return worst == TRUTH_TRUE    ? FILTER_KEEP
@@ -672,7 +673,7 @@ enum filter_verdict filter_rows(struct arena *scratch, const struct input *input
 			continue;
 		verdict = own == FILTER_DROP && !is_first ? verdict : own;
 		if (own == FILTER_INVALID || (own == FILTER_DROP && is_first))
-			err_copy(why, ST_INVALID, &problem);
+			(void)err_copy(why, ST_INVALID, &problem);
 		if (own == FILTER_INVALID && i > 0)
 			err_at(why, "row %lld: ", (long long)row[i].no);
 	}
@@ -702,7 +703,7 @@ bool mapper_filter(struct mapper *m)
 	const enum filter_verdict verdict = filter_row(m, nullptr, nullptr, none, nullptr, &why);
 
 	if (verdict == FILTER_DROP || (verdict == FILTER_INVALID && m->reason == DEAD_NONE))
-		err_copy(m->err, ST_INVALID, &why);
+		(void)err_copy(m->err, ST_INVALID, &why);
 	if (verdict == FILTER_INVALID && m->reason == DEAD_NONE)
 		m->reason = DEAD_out_of_range;
 	return verdict != FILTER_DROP;

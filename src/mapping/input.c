@@ -25,7 +25,7 @@ void mapper_reject(struct mapper *m, enum dead_reason reason, const struct bindi
 	if (m->reason != DEAD_NONE)
 		return;
 	m->reason = reason;
-	err_copy(m->err, ST_INVALID, why);
+	(void)err_copy(m->err, ST_INVALID, why);
 	err_in(m->err, "%s", b->from.p);
 	if (!str_eq(b->name, b->from))
 		err_at(m->err, "%s%s from ", b->kind == BINDING_MEMBER ? "" : "variables.",
@@ -215,7 +215,7 @@ static struct str find_text(struct mapper *m, const struct binding *b, bool is_r
 	else if (!is_required)
 		return str_c(nullptr);
 	else if (text.n && text_trim(text).n)
-		err_set(&why, ST_INVALID, "\"%s\" is treated as a missing value", text.p);
+		(void)err_set(&why, ST_INVALID, "\"%s\" is treated as a missing value", text.p);
 	else
 		reason = ERR_CODE(&why, DEAD_missing_field, "no_value", "has no value");
 	mapper_reject(m, reason, b, &why);
@@ -343,7 +343,8 @@ static void put_sources(struct mapper *m, const struct binding *b)
 				json_item(list, i));
 	if (n <= SOURCES_MAX)
 		return;
-	err_set(&why, ST_INVALID,
+	(void)err_set(
+		&why, ST_INVALID,
 		"has %d items, but a job can have %d sources; to join them, " SEE_CONVERSATIONS, n,
 		SOURCES_MAX);
 	mapper_reject(m, DEAD_out_of_range, b, &why);

@@ -116,7 +116,7 @@ static struct typed_json decode(struct mapper *m, struct typed_json typed, struc
 
 	typed.value = is_decoded && !text.full ? mapper_parse(m, buf_view(&text)) : nullptr;
 	if (is_decoded && !typed.value)
-		err_set(why, ST_INVALID, "the value is too large for a job");
+		(void)err_set(why, ST_INVALID, "the value is too large for a job");
 	buf_release(&text);
 	return typed;
 }

@@ -289,7 +289,7 @@ static enum status open_handle(struct smtp *s, struct arena *a, struct err *err)
 			 (long)(settings->tls ? CURLUSESSL_ALL : CURLUSESSL_NONE));
 	if (settings->ca_file) {
 		curl_easy_setopt(s->easy, CURLOPT_CAINFO, settings->ca_file);
-		curl_easy_setopt(s->easy, CURLOPT_CAPATH, nullptr);
+		curl_easy_setopt(s->easy, CURLOPT_CAPATH, (char *)nullptr);
 	}
 	if (settings->user) {
 		curl_easy_setopt(s->easy, CURLOPT_USERNAME, settings->user);

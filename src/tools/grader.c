@@ -314,10 +314,11 @@ static void report_too_large(struct session *s)
 {
 	struct err err;
 
-	err_set(&err, ST_INVALID,
-		"%d of %d requests are too large for %.*s; check models.%.*s.context_tokens "
-		"and the profile's long_sources",
-		s->n_too_large, s->n_questions, STR_ARG(s->refusing.id), STR_ARG(s->refusing.name));
+	(void)err_set(&err, ST_INVALID,
+		      "%d of %d requests are too large for %.*s; check models.%.*s.context_tokens "
+		      "and the profile's long_sources",
+		      s->n_too_large, s->n_questions, STR_ARG(s->refusing.id),
+		      STR_ARG(s->refusing.name));
 	if (s->grader->progress)
 		progress_clear(s->grader->progress);
 	if (s->n_too_large == s->n_questions)

@@ -334,7 +334,8 @@ static bool find_duplicate(struct scan *s)
 				BUG("invalid key in a valid text");
 			const char *name = json_object_get_string(key);
 			if (json_object_object_get_ex(seen, name, nullptr))
-				err_set(&second, ST_INVALID,
+				(void)err_set(
+					&second, ST_INVALID,
 					"at byte %zu a second key of one object has the name '%s'",
 					from, name);
 			if (json_object_object_add(seen, name, key))

@@ -60,7 +60,7 @@ static enum status open_socket(const union address *address, socklen_t n, const 
 	if (*fd >= 0 && setsockopt(*fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) == 0 &&
 	    bind(*fd, &address->any, n) == 0 && listen(*fd, SOMAXCONN) == 0)
 		return ST_OK;
-	err_set(err, ST_DOWN, "%s: %s; choose another address", name, strerror(errno));
+	(void)err_set(err, ST_DOWN, "%s: %s; choose another address", name, strerror(errno));
 	if (*fd >= 0)
 		close(*fd);
 	return ST_DOWN;

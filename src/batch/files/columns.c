@@ -152,14 +152,16 @@ static enum status reject_missing(const struct layout *header, const struct bind
 	for (int i = 0; i < header->n_column; i++)
 		suggest_offer(&near, header->column[i].name);
 	if (near.best.p)
-		err_set(err, ST_INVALID, "the header has no such column; did you mean \"%s\"?",
-			near.best.p);
+		(void)err_set(err, ST_INVALID,
+			      "the header has no such column; did you mean \"%s\"?", near.best.p);
 	else if (b->declaration && b->declaration->n_member && !b->declaration->from.p)
-		err_set(err, ST_INVALID,
+		(void)err_set(
+			err, ST_INVALID,
 			"the header has no such column; if each row is an item of this list, set "
 			"input.group_rows in the profile");
 	else
-		err_set(err, ST_INVALID,
+		(void)err_set(
+			err, ST_INVALID,
 			"the header has no such column; add it, or correct %s%s in the profile",
 			b->declaration ? "the `from` of " : "input.", b->name.p);
 	err_in(err, "%s", b->from.p);
@@ -356,7 +358,8 @@ enum status columns_check_digits(const struct profile *profile, const struct inp
 
 			if (!column_is_in(b->from, key) || !is_used(profile, b))
 				continue;
-			err_set(err, ST_INVALID,
+			(void)err_set(
+				err, ST_INVALID,
 				"is a long number that Excel has rounded, like 1.23457E+11; export "
 				"it again, and do not save it in Excel unless the column's format "
 				"is Text");

@@ -169,9 +169,9 @@ static enum status find_filter_columns(struct jobfile *j, struct err *err)
 	rowfile_rewind(j->rows);
 	if (missing == input->n_filter || !has_row)
 		return ST_OK;
-	err_set(err, ST_INVALID,
-		"no row has this column; correct input.filter in the profile, or export the "
-		"column even where it is null");
+	(void)err_set(err, ST_INVALID,
+		      "no row has this column; correct input.filter in the profile, or export the "
+		      "column even where it is null");
 	err_in(err, "%s", input->filter[missing].column.p);
 	err_set_code(err, "missing_column");
 	return ST_INVALID;

@@ -102,8 +102,8 @@ static void refuse_sheets(struct sheet_rows *t, const char *code, const char *pr
 
 	for (int i = 0; i < t->layout->n_choice && !list.full; i++)
 		buf_printf(&list, "%s\"%s\"", i ? ", " : "", t->layout->choice[i].p);
-	err_set(&why, ST_INVALID, "%s; set input.sheet in the profile to one of %s%s", problem,
-		buf_view(&list).p, list.full ? " and others" : "");
+	(void)err_set(&why, ST_INVALID, "%s; set input.sheet in the profile to one of %s%s",
+		      problem, buf_view(&list).p, list.full ? " and others" : "");
 	package_refuse(t->book->package, ST_INVALID, code, why.text);
 	buf_release(&list);
 }
@@ -230,7 +230,8 @@ static void check_hidden_rows(struct sheet_rows *t)
 		last = row.no;
 	}
 	put_range(&list, first, last);
-	err_set(&why, ST_INVALID,
+	(void)err_set(
+		&why, ST_INVALID,
 		"the sheet \"%s\" has hidden rows (%s%s); show them, or set input.hidden_rows in "
 		"the profile to read or skip",
 		t->layout->sheet.p, buf_view(&list).p, list.full ? " and more" : "");

@@ -73,8 +73,8 @@ enum dead_reason given_read(struct arena *a, const struct json *body, struct job
 		return ERR_IN(err, DEAD_out_of_range, "issues", "has %d items; the maximum is %d",
 			      job->n_issue, GIVEN_ISSUES_MAX);
 	if (!job->n_draft_part && job->n_issue) {
-		err_set(err, ST_INVALID,
-			"has no value; set it to the text that the issues refer to");
+		(void)err_set(err, ST_INVALID,
+			      "has no value; set it to the text that the issues refer to");
 		err_in(err, "draft");
 		err_set_code(err, "no_value");
 		return DEAD_missing_field;
@@ -138,10 +138,10 @@ static enum dead_reason check_parts(const struct job *job, const struct profile 
 
 	for (int i = 0; i < profile->n_field; i++)
 		if (!str_row(name[i], job->draft, job->n_draft_part)) {
-			err_set(err, ST_INVALID,
-				"has no value; draft must be an object with "
-				"each field of the profile (CSV: a column draft.%s)",
-				name[i].p);
+			(void)err_set(err, ST_INVALID,
+				      "has no value; draft must be an object with "
+				      "each field of the profile (CSV: a column draft.%s)",
+				      name[i].p);
 			err_in(err, "draft.%s", name[i].p);
 			err_set_code(err, "no_value");
 			return DEAD_missing_field;

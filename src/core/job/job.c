@@ -111,9 +111,9 @@ static enum dead_reason validate_members(const struct job *job, const struct pro
 				       "characters",
 				       JOB_LABEL_CHARACTERS_MAX);
 	if (!job->spec.task.p && !profile->task.p && !job->n_draft_part) {
-		err_set(err, ST_INVALID,
-			"has no value; set a task in the job or in its profile, or "
-			"supply a draft");
+		(void)err_set(err, ST_INVALID,
+			      "has no value; set a task in the job or in its profile, or "
+			      "supply a draft");
 		err_in(err, "task");
 		err_set_code(err, "no_value");
 		return DEAD_missing_field;

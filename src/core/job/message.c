@@ -346,7 +346,7 @@ enum dead_reason message_read_members(struct arena *a, const struct field_row *r
 
 	if (field_read(&r, rows, body, base))
 		return DEAD_NONE;
-	err_copy(err, ST_INVALID, &errors.first);
+	(void)err_copy(err, ST_INVALID, &errors.first);
 	return reasons[r.first_error];
 }
 

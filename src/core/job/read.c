@@ -275,11 +275,11 @@ static enum dead_reason read_task_and_language(struct arena *a, struct body *bod
 
 	if (language.p &&
 	    (!locale_read(a, language, &locale) || !(is_stored || locale_is_whole(language)))) {
-		err_set(err, ST_INVALID,
-			"\"%.*s\" is not a known language; use a value like de, "
-			"pt-BR or Korean. If this column is a variable, give the "
-			"profile an `input`",
-			STR_ARG(language));
+		(void)err_set(err, ST_INVALID,
+			      "\"%.*s\" is not a known language; use a value like de, "
+			      "pt-BR or Korean. If this column is a variable, give the "
+			      "profile an `input`",
+			      STR_ARG(language));
 		err_in(err, "language");
 		err_set_code(err, "unknown_language");
 		return DEAD_out_of_range;

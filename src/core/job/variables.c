@@ -48,7 +48,7 @@ enum dead_reason variables_missing(const struct job *job, struct str name, const
 			      "; if you meant \"%.*s\", rename it, or for an export set the "
 			      "variable's `from`",
 			      STR_ARG(near.best));
-	err_set(err, ST_INVALID, "has no value, but %s requires it%s", who, hint.text);
+	(void)err_set(err, ST_INVALID, "has no value, but %s requires it%s", who, hint.text);
 	err_in(err, "variables.%.*s", STR_ARG(name));
 	err_set_code(err, "no_value");
 	return DEAD_missing_field;
@@ -399,7 +399,7 @@ static enum dead_reason parse_value(struct arena *a, const struct job *job,
 		return DEAD_out_of_range;
 	}
 	if (is_mark_ambiguous(a, job, name, variable->typed.doubt)) {
-		err_set(err, ST_INVALID, AMBIGUOUS_NUMBER);
+		(void)err_set(err, ST_INVALID, AMBIGUOUS_NUMBER);
 		err_in(err, "variables.%s", name.p);
 		err_set_code(err, "ambiguous_number");
 		return DEAD_out_of_range;
@@ -431,10 +431,10 @@ static enum dead_reason compute_value(struct arena *a, const struct job *job,
 		}
 		if (strcmp(why.code, "below_min") == 0) {
 			err_in(&why, "variables.%s", name.p);
-			err_copy(err, ST_INVALID, &why);
+			(void)err_copy(err, ST_INVALID, &why);
 			return DEAD_out_of_range;
 		}
-		err_set(&why, ST_INVALID, "the result is out of range");
+		(void)err_set(&why, ST_INVALID, "the result is out of range");
 	}
 	*variable = (struct job_variable){.typed.name = name, .declaration = variable->declaration};
 	if (spec.is_optional || (job->is_test_case && spec.is_private))

@@ -166,9 +166,9 @@ static void explain_export(struct arena *a, struct err *err)
 {
 	const struct str key = arena_str(a, err_place(err));
 
-	err_set(err, ST_INVALID,
-		"is not a member of a job message; to read an export, "
-		"give the profile an `input`, or " SEE_CONVERTING);
+	(void)err_set(err, ST_INVALID,
+		      "is not a member of a job message; to read an export, "
+		      "give the profile an `input`, or " SEE_CONVERTING);
 	err_in(err, "%.*s", STR_ARG(key));
 }
 

@@ -392,7 +392,8 @@ static void explain_dependency(struct err *err)
 {
 	const struct err server = *err;
 
-	err_set(err, ST_INVALID,
+	(void)err_set(
+		err, ST_INVALID,
 		"%s; nothing was changed. Drop the dependent objects, run `draftmill migrate`, and "
 		"create them again",
 		server.text);

@@ -74,7 +74,7 @@ bool kafka_option_bug(const struct kafka_option *option, struct err *out)
 	(void)err_set(out, ST_INVALID, "before librdkafka %d.%d.%d (this is %s) %s; %s",
 		      f->fixed_in >> 24, f->fixed_in >> 16 & 0xff, f->fixed_in >> 8 & 0xff,
 		      rd_kafka_version_str(), f->text, f->fix);
-	name_option(out, option);
+	(void)name_option(out, option);
 	return true;
 }
 

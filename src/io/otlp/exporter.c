@@ -129,7 +129,8 @@ static void report_silence(struct exporter *e, const char *why)
 {
 	struct err problem;
 
-	err_set(&problem, ST_DOWN,
+	(void)err_set(
+		&problem, ST_DOWN,
 		"the trace receiver %s; check that OTEL_EXPORTER_OTLP_ENDPOINT names its HTTP "
 		"port, usually 4318",
 		why);
@@ -159,11 +160,11 @@ static int64_t report_answer(struct exporter *e, const struct http_response *htt
 	struct err line;
 
 	if (!is_success)
-		err_set(&line, ST_DOWN, "the trace receiver answered with HTTP %d%s; %s",
-			http->status, said, advice_for(e->config, http->status));
+		(void)err_set(&line, ST_DOWN, "the trace receiver answered with HTTP %d%s; %s",
+			      http->status, said, advice_for(e->config, http->status));
 	else
-		err_set(&line, ST_INVALID, "the trace receiver %s%s",
-			n_rejected ? "rejected spans" : "sent a warning", said);
+		(void)err_set(&line, ST_INVALID, "the trace receiver %s%s",
+			      n_rejected ? "rejected spans" : "sent a warning", said);
 	if (!is_success || n_rejected)
 		e->events->failed(e->owner, line.text);
 	else if (*said && e->events->warned)

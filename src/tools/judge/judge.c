@@ -53,7 +53,8 @@ static void explain_provider_error(const struct judge *judge, struct err *err)
 {
 	const struct err cause = *err;
 
-	err_set(err, ST_INVALID,
+	(void)err_set(
+		err, ST_INVALID,
 		"%s. This is the provider of the judge (%.*s). To use another model, pass "
 		"--judge.model NAME; its family must differ from that of the models that wrote the "
 		"drafts",

@@ -218,8 +218,8 @@ struct test_sample test_sample_rows(struct context *ctx, const struct profile *p
 		else if (got == JOBFILE_REFUSED || got == JOBFILE_IO_ERROR)
 			context_fail(ctx, EXIT_DATA, "%s: %s", path, line.why.text);
 		else if (got != JOBFILE_NOTE)
-			err_set(&why, ST_INVALID, "row %lld: %s", (long long)line.row_no,
-				line.why.text);
+			(void)err_set(&why, ST_INVALID, "row %lld: %s", (long long)line.row_no,
+				      line.why.text);
 	}
 	jobfile_close(file);
 	if (best.n == 0)

@@ -344,7 +344,7 @@ static enum run_state continue_call(struct run *r)
 	struct err err = {0};
 
 	if (!open) {
-		err_set(&err, ST_DIVERGED, "no call is open after %d steps", o->n_step);
+		(void)err_set(&err, ST_DIVERGED, "no call is open after %d steps", o->n_step);
 		return diverged(r, &err);
 	}
 	restore_active_time(r);

@@ -61,8 +61,8 @@ void package_fail(struct package *p, const char *damage)
 {
 	struct err why;
 
-	err_set(&why, ST_INVALID, "the workbook is damaged (%s); open it, and save it again",
-		damage);
+	(void)err_set(&why, ST_INVALID, "the workbook is damaged (%s); open it, and save it again",
+		      damage);
 	package_refuse(p, ST_INVALID, "damaged_workbook", why.text);
 }
 
@@ -70,7 +70,7 @@ void package_fail_temporary(struct package *p)
 {
 	struct err why;
 
-	err_set(&why, ST_DOWN, "cannot use a temporary file: %s", strerror(errno));
+	(void)err_set(&why, ST_DOWN, "cannot use a temporary file: %s", strerror(errno));
 	package_refuse(p, ST_DOWN, "", why.text);
 }
 
@@ -78,7 +78,7 @@ static void refuse_size(struct package *p, const char *problem)
 {
 	struct err why;
 
-	err_set(&why, ST_INVALID, "%s; split it, or save its sheet as CSV", problem);
+	(void)err_set(&why, ST_INVALID, "%s; split it, or save its sheet as CSV", problem);
 	package_refuse(p, ST_INVALID, "large_workbook", why.text);
 }
 

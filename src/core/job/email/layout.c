@@ -183,7 +183,8 @@ bool email_validate_layout(const struct profile *profile, struct err *err)
 		for (struct placeholder p; placeholder_next(&rest, &p);) {
 			n_body += str_is(p.name, own_names[OWN_BODY]);
 			if (n_body > 1)
-				err_set(err, ST_INVALID, "{{body}} is used twice; remove one");
+				(void)err_set(err, ST_INVALID,
+					      "{{body}} is used twice; remove one");
 			else if (is_placeholder_valid(profile, part, &p, err))
 				continue;
 			err_at(err, "line %zu: ", str_count(before(html, &p), '\n') + 1);

@@ -128,11 +128,12 @@ static enum dead_reason validate_field(struct screening *s, struct str field, st
 	const struct str template = output_template(s->profile, job, field);
 
 	if (!template.p) {
-		err_set(s->err, ST_INVALID,
-			"the profile has no template for %s in %s; add "
-			"template.%s.%s or template.%s.default",
-			field.p, job->spec.locale.p ? job->spec.locale.p : "en", field.p,
-			job->spec.language_code.p ? job->spec.language_code.p : "en", field.p);
+		(void)err_set(s->err, ST_INVALID,
+			      "the profile has no template for %s in %s; add "
+			      "template.%s.%s or template.%s.default",
+			      field.p, job->spec.locale.p ? job->spec.locale.p : "en", field.p,
+			      job->spec.language_code.p ? job->spec.language_code.p : "en",
+			      field.p);
 		err_in(s->err, "language");
 		err_set_code(s->err, "no_template");
 		return DEAD_out_of_range;

@@ -44,7 +44,7 @@ static struct str reject_part(const struct parser *r, const char *problem)
 {
 	struct err err;
 
-	err_set(&err, ST_INVALID, "%s%s %s", r->is_edit ? "span " : "", r->name.p, problem);
+	(void)err_set(&err, ST_INVALID, "%s%s %s", r->is_edit ? "span " : "", r->name.p, problem);
 	reject(r, &err);
 	return NO_TEXT;
 }
@@ -728,8 +728,8 @@ static bool read_json_edits(const struct parser *r, const struct json *object, s
 	for (int i = 0; has_stray && i < n; i++) {
 		if (answered[i])
 			continue;
-		err_set(&err, ST_INVALID,
-			"an edit has an unknown span number, and span %d has no edit", i + 1);
+		(void)err_set(&err, ST_INVALID,
+			      "an edit has an unknown span number, and span %d has no edit", i + 1);
 		return reject(r, &err);
 	}
 	return true;
@@ -799,6 +799,6 @@ bool answer_read_edits(const struct history *history, const struct call *call, s
 	}
 	if (has_format)
 		return true;
-	err_set(&err, ST_INVALID, "no edit is between the required delimiters");
+	(void)err_set(&err, ST_INVALID, "no edit is between the required delimiters");
 	return reject(&r, &err);
 }

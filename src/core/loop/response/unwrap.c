@@ -133,7 +133,8 @@ static bool unwrap(struct str response, bool is_exact, struct json **object, str
 	if (!find_object(response, is_exact, object, text, &has_reasoning, err)) {
 		json_free(*object);
 		if (str_starts(str_trim(response), "\"{"))
-			err_set(err, ST_INVALID, "the JSON object is encoded twice, as a string");
+			(void)err_set(err, ST_INVALID,
+				      "the JSON object is encoded twice, as a string");
 		if (unwrap_has_answer(response, err))
 			err_set_code(err, BREAKS_SCHEMA);
 		return false;
@@ -246,7 +247,7 @@ bool unwrap_verdict(struct str response, struct json **object, struct surroundin
 	around->after = only_closes(after) ? STR_OF("") : after;
 	if (!is_example(text_trim(reasoning_cut(str_sub(response, 0, at)))))
 		return true;
-	err_set(err, ST_INVALID, "the JSON object is an example");
+	(void)err_set(err, ST_INVALID, "the JSON object is an example");
 	json_free(*object);
 	return false;
 }

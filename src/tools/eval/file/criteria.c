@@ -170,9 +170,10 @@ static enum question_state read_answer(void *owner, struct question *q,
 	bool is_valid = false;
 
 	if (response->class != RESPONSE_complete)
-		err_set(&err, ST_INVALID, "%s", response_class_names[response->class]);
+		(void)err_set(&err, ST_INVALID, "%s", response_class_names[response->class]);
 	else if (prompt_was_truncated(&q->history, &q->call, response))
-		err_set(&err, ST_INVALID, "the server cut the prompt; raise its context window");
+		(void)err_set(&err, ST_INVALID,
+			      "the server cut the prompt; raise its context window");
 	else if (unwrap_verdict(response->text, &object, &around, &shape, &err))
 		is_valid = around.after.n ? ERR_SET(&err, false, UNWRAP_TEXT_FOLLOWS)
 					  : store_verdicts(owner, q, object, &err);

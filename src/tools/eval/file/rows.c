@@ -221,7 +221,7 @@ static void add_job(struct reader *r, struct eval_row *row, struct str message)
 			      for_profile(a, message, e->profile[r->profile]), &line, &why);
 
 	if (reason == DEAD_NONE && !row->text.n) { /* it may still have its labels */
-		err_set(&why, ST_INVALID, "expected a plain JSON object");
+		(void)err_set(&why, ST_INVALID, "expected a plain JSON object");
 		reject(r, row, "unreadable", &why);
 	} else if (reason == DEAD_NONE) {
 		row->job[r->profile] =
