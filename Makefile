@@ -226,7 +226,7 @@ format: ## format the C files with clang-format, and the Python files with Black
 
 # Users keep passwords and exports in config/, so only the files on a list are installed. The list is
 # in .dockerignore, because a container's build can read no other.
-SHIPPED = $(wildcard $(filter config/% sql/% scripts/local/%, \
+SHIPPED = $(wildcard $(filter config/% sql/% scripts/local/% %.md %.png NOTICE, \
 	$(or $(shell sed -n 's/^!//p' .dockerignore),$(error .dockerignore is missing))))
 PROGRAM := $(BUILD)/draftmill
 install: all ## install into PREFIX (/usr/local), under DESTDIR if set
@@ -238,6 +238,7 @@ install: all ## install into PREFIX (/usr/local), under DESTDIR if set
 	$(PROGRAM) help --man >$(DESTDIR)$(PREFIX)/share/man/man1/draftmill.1
 	$(PROGRAM) help --bash >$(DESTDIR)$(PREFIX)/share/bash-completion/completions/draftmill
 	cp --parents $(SHIPPED) $(DESTDIR)$(PREFIX)/share/draftmill/
+	scripts/support/unlink-missing $(DESTDIR)$(PREFIX)/share/draftmill $(filter %.md,$(SHIPPED))
 	for unit in draftmill.service draftmill-send.service; do \
 		sed 's,/usr/local,$(PREFIX),' config/deploy/systemd/$$unit \
 			>$(DESTDIR)$(PREFIX)/lib/systemd/system/$$unit || exit; done

@@ -4,6 +4,7 @@ is quick."""
 import glob
 import json
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -106,9 +107,27 @@ def git(*words):
     return subprocess.check_output(["git", *words], cwd=ROOT, text=True).split()
 
 
-def test_install_copies_the_shipped_files_and_no_others(make, tmp_path):
+DOCUMENTS = ["README.md", "CHANGELOG.md", "NOTICE", ".github/SECURITY.md", "src/ui/screenshot.png"]
+
+
+def copy_shipped_files(tree):
     """The tree has no .git, like a tarball."""
-    shipped = git("ls-files", "config", "sql", "scripts/local")
+    for name in ("scripts", "sql"):
+        (tree / name).unlink()
+    for name in ("scripts", "sql", "config"):
+        shutil.copytree(f"{ROOT}/{name}", tree / name)
+    for name in (".dockerignore", *DOCUMENTS):
+        (tree / name).parent.mkdir(exist_ok=True)
+        shutil.copy(f"{ROOT}/{name}", tree / name)
+
+
+def install(make, tree):
+    make("-o", "all", "install", "PROGRAM=/bin/true", "SIMULATOR=/bin/true", "DESTDIR=root")
+    return tree / "root/usr/local/share/draftmill"
+
+
+def test_install_copies_the_shipped_files_and_no_others(make, tmp_path):
+    shipped = git("ls-files", "config", "sql", "scripts/local", *DOCUMENTS)
     secrets = [
         *(f"config/deploy/{name}" for name in (".env", "sender.env", "users", "tls.key")),
         "config/deploy/compose.override.yaml",
@@ -121,20 +140,28 @@ def test_install_copies_the_shipped_files_and_no_others(make, tmp_path):
         "scripts/local/.env",
         "sql/dump.sql",
     ]
-    for name in ("scripts", "sql"):
-        (tmp_path / name).unlink()
-    for name in ("scripts", "sql", "config"):
-        shutil.copytree(f"{ROOT}/{name}", tmp_path / name)
-    shutil.copy(f"{ROOT}/.dockerignore", tmp_path)
+    copy_shipped_files(tmp_path)
     for name in secrets:
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_text("secret")
-    make("-o", "all", "install", "PROGRAM=/bin/true", "SIMULATOR=/bin/true", "DESTDIR=root")
-    data = tmp_path / "root/usr/local/share/draftmill"
+    data = install(make, tmp_path)
     installed = {str(path.relative_to(data)) for path in data.rglob("*") if path.is_file()}
     assert installed == set(shipped), "list each shipped file in .dockerignore"
     assert os.access(data / "scripts/local/run", os.X_OK)
     assert git("check-ignore", *secrets[:5], "smtp.env") == [*secrets[:5], "smtp.env"]
+
+
+def test_every_link_of_the_installed_pages_resolves(make, tmp_path):
+    copy_shipped_files(tmp_path)
+    data = install(make, tmp_path)
+    links = {
+        os.path.normpath(page.parent / target)
+        for page in data.rglob("*.md")
+        for target in re.findall(r"\]\((?!https?:)([^)#]+)", page.read_text())
+    }
+    assert [link for link in links if not os.path.exists(link)] == []
+    assert links >= {str(data / name) for name in DOCUMENTS}
+    assert "Tests (`tests/README.md` in the source tree)" in (data / "README.md").read_text()
 
 
 def test_the_list_of_shipped_files_has_no_wildcard_for_a_directory():
