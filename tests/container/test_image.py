@@ -144,10 +144,11 @@ def test_the_production_image_is_small_and_runs_as_a_normal_user(page, images):
     assert run("draftmill-local", "find /usr -type f -perm /6000") == ""
 
 
-def test_the_first_use_builds_the_image_and_runs_the_demo(project):
+@runs("README.md", "scripts/container/draftmill demo")
+def test_the_first_use_builds_the_image_and_runs_the_demo(page, project):
     podman("untag draftmill-local")
     del project.env["OPENAI_API_KEY"], project.env["OPENAI_BASE_URL"]
-    output = project("draftmill demo", timeout_s=BUILD_S)
+    output = page.run(project, replace={"scripts/container/": ""}, timeout_s=BUILD_S)
     assert output.startswith("Model     SIMULATED") and "`draftmill demo UI=1`" in output
     with open(re.search(r"^Outputs +(.*)", output, re.M)[1], encoding="utf-8-sig") as file:
         assert len(list(csv.DictReader(file))) == int(re.search(r"Results +(\d+)", output)[1]) > 50

@@ -103,7 +103,7 @@ def test_the_package_installs_and_runs(page):
         page.run(
             script.append,
             replace={
-                "~/reminders": "/home/mailer/reminders",
+                "PROJECT": "/home/mailer/reminders",
                 "host:9092": stack.brokers,
                 "PGPASSWORD=...": "PGPASSWORD=secret",
                 ":PASSWORD": ":secret",

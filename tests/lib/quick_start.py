@@ -35,7 +35,7 @@ def run_the_readmes_job(page, shell, start):
     finally:
         os.killpg(consumer.pid, signal.SIGKILL)
         consumer.wait()
-    assert page.run(shell, "psql").split() == [*TRAIL.split(), "(1", "row)"]
+    assert page.run(shell, "psql").split() == [*TRAIL.split(), "(2", "rows)"]
 
 
 def approve_an_escalation(shell):

@@ -1,17 +1,42 @@
-"""The producer and the consumer of config/manual/messages.md, which are in config/recipes."""
+"""The guide to a Kafka service, and the producer and the consumer of config/manual/messages.md,
+which are in config/recipes."""
 
 import contextlib
 import json
 import sqlite3
 import sys
 
+import yaml
 from confluent_kafka import Producer
-from jobs import drain, job, send
-from manuals import blocks, runs
-from stack import PATIENCE_S, wait_until
+from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
+from manuals import Page, blocks, runs
+from shell import Shell
+from stack import PATIENCE_S, Stack, wait_until
 
 MANUAL = "config/manual/messages.md"
+GUIDE = "config/manual/first-service.md"
 RESULTS = "draftmill.results"
+
+
+@runs(GUIDE)
+def test_from_the_quick_start_to_a_service(page):
+    with Stack() as stack:
+        stack.start_pg()  # an empty server, because the guide creates the roles
+        stack.start_broker()
+        stack.start_model(**QUICK_MODEL)
+        stack.settings.update(QUICK_GROUP)
+        with Shell(stack) as shell:
+            Page("README.md", "cat > config/profiles").run(shell, "> job.json")
+            shell("unset DRAFTMILL_DATABASE_CONNINFO DRAFTMILL_KAFKA_BROKERS PGDATABASE PGUSER")
+            page.run(shell, "OPENAI_API_KEY", {"KEY=...": "KEY=test-key"})
+            page.run(shell, "password", {"PGHOST=db": "PGHOST=127.0.0.1"}, input="secret\n" * 2)
+            page.follow(shell, replace={"=...": "=secret", "kafka:9092": stack.brokers})
+
+            settings = yaml.safe_load(shell.read("shop/draftmill.yaml"))
+            login = yaml.safe_load(blocks(GUIDE, "3. Connect to your broker")[0].text)
+            del login["kafka"]["options"]["ssl.ca.location"]  # no such file
+            shell.write("shop/draftmill.yaml", yaml.safe_dump(settings | login))
+            shell("DRAFTMILL_KAFKA_OPTIONS_SASL_PASSWORD=secret draftmill check config --offline")
 
 
 def stored(shell):

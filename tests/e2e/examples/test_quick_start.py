@@ -88,7 +88,7 @@ def test_the_quick_start_takes_a_job_all_the_way(page, clone):
     assert "SIMULATED" in local.log()
     wait_until(lambda: "32 at a time" in local.log(), what=local.log)
     run_the_readmes_job(page, clone.run, clone.start_consumer)
-    assert "Simulated title: Desk lamp" in clone.run("build/draftmill show lamp-1")
+    assert "Use the price in the description." in clone.run("build/draftmill show lamp-1")
     approve_an_escalation(clone.run)
     assert clone.run(f"{PSQL} 'table draftmill.undo_window'") == "0\n"
 
@@ -108,7 +108,7 @@ def test_the_quick_start_takes_a_job_all_the_way(page, clone):
     # The manual's job can be piped to kcat, and one with several lines is told why it failed.
     job = blocks("config/manual/messages.md", "Submit a job")[0].text
     kcat = "kcat -qF .draftmill/kcat.conf"
-    for text in (job, job.replace(', "task"', ',\n"task"')):
+    for text in (job, job.replace(', "variables"', ',\n"variables"')):
         clone.run(f"printf %s {shlex.quote(text)} | {kcat} -P -t draftmill.jobs")
     assert "on one line" in clone.run(f"{kcat} -C -t draftmill.jobs.dlq -c 2 -f %h")
     wait_until(lambda: clone.run(f"{PSQL} 'select count(*) from draftmill.outcome'") == "3\n")
@@ -144,7 +144,7 @@ def test_the_quick_start_takes_a_job_all_the_way(page, clone):
         " --models.drafting.id own-writer --models.critiquing.id own-critic"
     )
     assert "1 of 1 passed" in printed and "own-critic" in printed and "simulated" not in printed
-    assert vendor.stats()["requests"] == server.stats()["requests"] == 2
+    assert vendor.stats()["requests"] == server.stats()["requests"] == 4
 
 
 def test_simulated_and_real_models_never_share_a_database(own_stack):
