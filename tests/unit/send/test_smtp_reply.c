@@ -147,7 +147,7 @@ static void a_relay_that_takes_no_password_is_told_from_a_wrong_one(void **state
 		const struct smtp_result result = {SMTP_NO_LOGIN, .reply = str_c(cases[i].reply)};
 		struct err err;
 
-		smtp_explain(&(struct smtp_settings){.url = "smtp://relay"}, &result, &err);
+		(void)smtp_explain(&(struct smtp_settings){.url = "smtp://relay"}, &result, &err);
 		if (str_has(str_c(err.text), "needs OAuth") != cases[i].needs_oauth ||
 		    str_has(str_c(err.text), "smtp.password") == cases[i].needs_oauth)
 			fail_msg("%s", err.text);
