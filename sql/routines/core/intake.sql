@@ -351,10 +351,7 @@ declare
 	are_rows boolean[] := '{}';
 	versions bytea[] := '{}';
 begin
-	if are_plain_jobs(jobs) then
-		return;
-	end if;
-	for facts in select * from intake_facts(jobs) loop
+	for facts in select * from intake_facts(jobs) where not (select are_plain_jobs(jobs)) loop
 		job := jobs[facts.n];
 		number := job.job_no;
 		home := job.batch;
