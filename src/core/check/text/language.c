@@ -13,7 +13,6 @@
 #include "base/core/array.h"
 #include "base/text/text.h"
 
-#include <stdatomic.h>
 #include <sys/param.h>
 
 enum { EMAIL_NAME_MAX = 64, LANGUAGES_MAX = 64, GRAM_MAX = 3 };
@@ -86,31 +85,17 @@ static int32_t find(const unsigned char *record, int size, int32_t from, int32_t
 	return NOWHERE;
 }
 
-/* Returns the node of the n-gram of @node followed by @c, or NOWHERE. A language has few common
- * n-grams, so the result of an earlier search is tried first. That guess is verified, because other
- * n-grams and other threads use the same slot. */
-static inline int32_t child(const struct table *t, int32_t node, int32_t c)
+/* Returns the node of the n-gram of @node followed by @c, or NOWHERE. */
+static int32_t child(const struct table *t, int32_t node, int32_t c)
 {
-	enum { SLOTS = 8192, SLOTS_PER_NODE = 37 };
-	static _Atomic int32_t earlier[SLOTS];
-
 	if (node == NOWHERE)
 		return NOWHERE;
 	const unsigned char *p = t->node + node * NODE_BYTES + NODE_CHILDREN_AT;
-	const int32_t from = u24(p), to = u24(p + NODE_BYTES);
-	_Atomic int32_t *slot = &earlier[(uint32_t)(node * SLOTS_PER_NODE + c) % SLOTS];
-	int32_t found = atomic_load_explicit(slot, memory_order_relaxed);
-
-	if (found < from || found >= to || u16(t->node + found * NODE_BYTES) != c) {
-		found = find(t->node, NODE_BYTES, from, to, c);
-		atomic_store_explicit(slot, found, memory_order_relaxed);
-	}
-	return found;
+	return find(t->node, NODE_BYTES, u24(p), u24(p + NODE_BYTES), c);
 }
 
 /* Returns the first entry of @node, and sets *end. An entry is a language and its score. */
-static inline const unsigned char *entries(const struct table *t, int32_t node,
-					   const unsigned char **end)
+static const unsigned char *entries(const struct table *t, int32_t node, const unsigned char **end)
 {
 	const unsigned char *p = t->node + node * NODE_BYTES + NODE_ENTRIES_AT;
 
@@ -270,6 +255,7 @@ static int read_grams(const struct table *t, const int32_t *text, int n, int32_t
 {
 	const int32_t blank = child(t, ROOT, ' ');
 	int32_t node[GRAM_MAX] = {blank, NOWHERE}; /* of the last 1, 2, 3 characters */
+	int32_t ascii_node[0x80] = {ROOT};	   /* ROOT until it has been looked up */
 	int32_t before = ' ';
 	bool capitals = false;
 	int n_out = 0;
@@ -280,7 +266,9 @@ static int read_grams(const struct table *t, const int32_t *text, int n, int32_t
 			continue;
 		node[2] = before == ' ' ? NOWHERE : child(t, node[1], c);
 		node[1] = child(t, node[0], c);
-		node[0] = child(t, ROOT, c);
+		if (c < 0x80 && ascii_node[c] == ROOT)
+			ascii_node[c] = child(t, ROOT, c);
+		node[0] = c < 0x80 ? ascii_node[c] : child(t, ROOT, c);
 		capitals = text_is_upper(c) && (capitals || text_is_upper(before));
 		before = c;
 		for (int k = c == ' '; k < GRAM_MAX && !capitals; k++) {
