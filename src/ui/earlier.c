@@ -194,44 +194,42 @@ static struct differences find_differences(struct ui_request *req, const struct 
 	return all;
 }
 
-static void put_difference(struct ui_request *req, const struct difference *one)
+static void put_difference(struct ui_request *req, struct template_data *list,
+			   const struct difference *one)
 {
 	const bool is_long = one->old.n > SHORT_VALUE_BYTES || one->new.n > SHORT_VALUE_BYTES;
+	struct template_data *item = template_add_object(list, nullptr);
 
-	json_open(&req->data, nullptr, '{');
-	json_put_str(&req->data, "label", one->label);
-	json_put_str(&req->data, "old", one->old);
-	json_put_str(&req->data, "new", one->new);
-	passages_put_changes(req, "changes", TEXT_PLAIN, is_long ? one->old : str_c(nullptr),
+	template_add_text(item, "label", one->label);
+	template_add_text(item, "old", one->old);
+	template_add_text(item, "new", one->new);
+	passages_put_changes(req, item, "changes", TEXT_PLAIN, is_long ? one->old : str_c(nullptr),
 			     one->new);
-	json_close(&req->data, '}');
 }
 
 /* Adds what else a person's decision on @before did not cover, which no changed value shows. */
-static void put_gaps(struct ui_request *req, const struct job_view *before,
-		     const struct job_view *view)
+static void put_gaps(struct ui_request *req, struct template_data *out,
+		     const struct job_view *before, const struct job_view *view)
 {
 	const struct approval_gaps gaps = approval_find_gaps(
 		req->a, (struct revision){before->profile, &before->job, before->text},
 		(struct revision){view->profile, &view->job, view->draft});
+	struct template_data *stakes = template_add_list(out, "new_stakes");
 
-	json_open(&req->data, "newly_printed", '[');
 	for (const struct approval_gap *gap = gaps.gap; gap < gaps.gap + gaps.n; gap++) {
 		if (gap->kind != GAP_NEWLY_PRINTED)
 			continue;
-		json_open(&req->data, nullptr, '{');
-		json_put_str(&req->data, "label", job_view_variable_label(req, view, gap->name));
-		json_put_str(&req->data, "value",
-			     variables_find(&view->job, gap->name, -1)->typed.value);
-		json_close(&req->data, '}');
+
+		struct template_data *item = template_add_item(out, "newly_printed");
+
+		template_add_text(item, "label", job_view_variable_label(req, view, gap->name));
+		template_add_text(item, "value",
+				  variables_find(&view->job, gap->name, -1)->typed.value);
 	}
-	json_close(&req->data, ']');
-	json_open(&req->data, "new_stakes", '[');
 	for (const struct approval_gap *gap = gaps.gap; gap < gaps.gap + gaps.n; gap++)
 		if (gap->kind == GAP_STAKES)
-			json_put_str(&req->data, nullptr,
-				     str_c(stakes_state_cause(req, view, gap->cause)));
-	json_close(&req->data, ']');
+			template_add_text(stakes, nullptr,
+					  str_c(stakes_state_cause(req, view, gap->cause)));
 }
 
 void earlier_put(struct ui_request *req, const struct job_view *view)
@@ -253,25 +251,26 @@ void earlier_put(struct ui_request *req, const struct job_view *view)
 		return;
 	if (memcmp(before.profile->sha, view->profile->sha, SHA_BYTES) != 0)
 		compare_profiles(req, &values, &before, view);
-	json_open(&req->data, "earlier", '{');
-	request_put(req, "job_no", before.job_no);
-	json_put_int(&req->data, "revision", before.job.revision);
-	json_put_str(&req->data, "approved_by", approved_by);
-	json_put_str(&req->data, "editor", editor);
-	json_put_bool(&req->data, "is_known", approved_by.p || editor.p);
-	json_put_bool(&req->data, "is_replacement", is_replacement);
-	json_put_bool(&req->data, "is_approved_edit",
-		      editor.p && !is_replacement && str_eq(editor, approved_by));
-	json_put_bool(&req->data, "is_same_text", is_same_text);
-	passages_put_changes(req, "text_changes", passages_form_of(view->profile),
+
+	struct template_data *earlier = template_add_object(req->data, "earlier");
+	/* Even an empty list must hide the `values` of the output, which encloses it. */
+	struct template_data *list = template_add_list(earlier, "values");
+
+	template_add_chars(earlier, "job_no", before.job_no);
+	template_add_int(earlier, "revision", before.job.revision);
+	template_add_text(earlier, "approved_by", approved_by);
+	template_add_text(earlier, "editor", editor);
+	template_add_bool(earlier, "is_known", approved_by.p || editor.p);
+	template_add_bool(earlier, "is_replacement", is_replacement);
+	template_add_bool(earlier, "is_approved_edit",
+			  editor.p && !is_replacement && str_eq(editor, approved_by));
+	template_add_bool(earlier, "is_same_text", is_same_text);
+	passages_put_changes(req, earlier, "text_changes", passages_form_of(view->profile),
 			     answer_body(&before.text), answer_body(&view->draft));
 	if ((approved_by.p || editor.p) && view->draft.text.p)
-		put_gaps(req, &before, view);
-	json_open(&req->data, "values", '[');
+		put_gaps(req, earlier, &before, view);
 	for (int i = 0; i < values.n; i++)
-		put_difference(req, &values.item[i]);
-	json_close(&req->data, ']');
-	json_close(&req->data, '}');
+		put_difference(req, list, &values.item[i]);
 }
 
 void earlier_put_loop_changes(struct ui_request *req, const struct job_view *view,
@@ -280,18 +279,15 @@ void earlier_put_loop_changes(struct ui_request *req, const struct job_view *vie
 	const struct json *changes = request_query(req, SQL(ui_loop_changes), view->job_no,
 						   shows_request ? "true" : "false");
 
-	json_open(&req->data, "loop_changes", '[');
 	for (size_t i = 0; i < json_size(changes); i++) {
 		const struct json *one = json_item(changes, i);
+		struct template_data *item = template_add_item(req->data, "loop_changes");
 
-		json_open(&req->data, nullptr, '{');
-		passages_put_brief_changes(req, "changes", passages_form_of(view->profile),
+		passages_put_brief_changes(req, item, "changes", passages_form_of(view->profile),
 					   member_str(one, "before"), member_str(one, "after"));
-		request_put_json(req, "reasons", json_get(one, "reasons"));
-		request_put_json(req, "request", json_get(one, "request"));
-		json_close(&req->data, '}');
+		template_add_json(item, "reasons", json_get(one, "reasons"));
+		template_add_json(item, "request", json_get(one, "request"));
 	}
-	json_close(&req->data, ']');
 }
 
 /* ---- doubts ---- */
@@ -330,29 +326,26 @@ static void put_doubt(struct ui_request *req, const struct job_view *view, const
 	const bool is_known = load_other_row(req, view, doubt, &other);
 	const struct differences values =
 		is_known ? find_differences(req, &other, view) : (struct differences){.n = 0};
+	struct template_data *item = template_add_item(req->data, "doubts");
+	struct template_data *list = template_add_list(item, "values");
 
-	json_open(&req->data, nullptr, '{');
-	json_put_str(&req->data, "reason", member_str(doubt, "reason"));
-	json_put_str(&req->data, "cause", member_str(doubt, "cause"));
-	json_put_str(&req->data, "other_id", member_str(doubt, "other_id"));
-	json_put_str(&req->data, "other_no", member_str(doubt, "other_no"));
-	json_put_bool(&req->data, "is_known", is_known);
-	json_open(&req->data, "values", '[');
+	template_add_text(item, "reason", member_str(doubt, "reason"));
+	template_add_text(item, "cause", member_str(doubt, "cause"));
+	template_add_text(item, "other_id", member_str(doubt, "other_id"));
+	template_add_text(item, "other_no", member_str(doubt, "other_no"));
+	template_add_bool(item, "is_known", is_known);
 	for (int i = 0; i < values.n; i++) {
 		const struct difference *one = &values.item[i];
 		const bool is_hidden = one->is_private && !shows_private;
+		struct template_data *value = template_add_object(list, nullptr);
 
-		json_open(&req->data, nullptr, '{');
-		json_put_str(&req->data, "label", one->label);
-		json_put_bool(&req->data, "is_hidden", is_hidden);
+		template_add_text(value, "label", one->label);
+		template_add_bool(value, "is_hidden", is_hidden);
 		if (!is_hidden) {
-			json_put_str(&req->data, "own", one->new);
-			json_put_str(&req->data, "other", one->old);
+			template_add_text(value, "own", one->new);
+			template_add_text(value, "other", one->old);
 		}
-		json_close(&req->data, '}');
 	}
-	json_close(&req->data, ']');
-	json_close(&req->data, '}');
 }
 
 bool earlier_put_doubts(struct ui_request *req, const struct job_view *view, bool shows_private)
@@ -360,10 +353,8 @@ bool earlier_put_doubts(struct ui_request *req, const struct job_view *view, boo
 	const struct json *doubts = request_query(req, SQL(ui_doubts), view->job_no);
 	const struct json *first = json_get(doubts, "first");
 
-	json_open(&req->data, "doubts", '[');
 	for (size_t i = 0; i < json_size(first); i++)
 		put_doubt(req, view, json_item(first, i), shows_private);
-	json_close(&req->data, ']');
 	request_put_json(req, "n_more_doubts", json_get(doubts, "n_more"));
 	return json_size(first) > 0;
 }

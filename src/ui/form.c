@@ -24,6 +24,7 @@ struct form {
 	struct value_tree tree;
 	struct notes notes;
 	const struct job_view *view;
+	struct template_data *data;
 	struct str unfolded;		  /* the path of the row whose button was pressed, if any */
 	size_t shared_bytes, menus_bytes; /* that are used */
 	struct shapes menu[FORM_NODES_MAX];
@@ -33,6 +34,7 @@ struct form {
 struct row {
 	struct form *form;
 	const struct json_node *node;
+	struct template_data *data;
 	struct str place;
 	size_t bytes; /* that are used of its own room */
 	bool is_folded;
@@ -52,7 +54,8 @@ static bool take_room(struct row *row, size_t n_bytes)
 }
 
 /* Adds a button, or else folds the row; see form_change(). */
-static void put_button(struct row *row, const char *verb, int argument, struct str caption)
+static void put_button(struct row *row, const char *list, const char *verb, int argument,
+		       struct str caption)
 {
 	struct ui_request *req = row->form->req;
 	const struct str path = row->node->path;
@@ -60,11 +63,12 @@ static void put_button(struct row *row, const char *verb, int argument, struct s
 	row->is_folded |= !take_room(row, MARKUP_BYTES + path.n + row->place.n + 2 * caption.n);
 	if (row->is_folded)
 		return;
-	json_open(&req->data, nullptr, '{');
-	json_put_str(&req->data, "change",
-		     arena_printf(req->a, "%s %d %s", verb, argument, path.p));
-	json_put_str(&req->data, "caption", caption);
-	json_close(&req->data, '}');
+
+	struct template_data *button = template_add_item(row->data, list);
+
+	template_add_text(button, "change",
+			  arena_printf(req->a, "%s %d %s", verb, argument, path.p));
+	template_add_text(button, "caption", caption);
 }
 
 static struct str shown_choice(const struct form *f, const struct json_node *choice)
@@ -106,33 +110,31 @@ static void put_other_shapes(struct row *row, const struct place *place,
 				!str_row(node->key, parent->member, parent->n_member) &&
 				parent->n_member;
 
-	json_open(&f->req->data, "shapes", '[');
 	for (int i = 0; !is_surplus && !place->has_only_choices && i < place->shapes.n; i++) {
 		const struct shape *shape = &place->shapes.shape[i];
 
 		if (!row->is_folded && shape != place->shape &&
 		    (i > 0 || place->shape || place->control == CONTROL_JSON))
-			put_button(row, "shape", i,
+			put_button(row, "shapes", "shape", i,
 				   values_abridge(f->req, name_of_shape(f, *shape)));
 	}
-	json_close(&f->req->data, ']');
 }
 
 /* Returns whether it is the one that is selected. */
-static bool put_option(const struct form *f, struct str selected, struct str json,
+static bool put_option(struct template_data *out, struct str selected, struct str json,
 		       struct str caption)
 {
-	json_open(&f->req->data, nullptr, '{');
-	json_put_str(&f->req->data, "json", json);
-	json_put_str(&f->req->data, "caption", caption);
-	json_put_bool(&f->req->data, "is_selected", str_eq(json, selected));
-	json_close(&f->req->data, '}');
+	struct template_data *option = template_add_item(out, "options");
+
+	template_add_text(option, "json", json);
+	template_add_text(option, "caption", caption);
+	template_add_bool(option, "is_selected", str_eq(json, selected));
 	return str_eq(json, selected);
 }
 
 /* Adds all options, or only the one whose JSON is @selected. Returns whether there is that one. */
-static bool put_options(const struct form *f, struct shapes offered, struct str selected,
-			bool puts_all)
+static bool put_options(const struct form *f, struct template_data *out, struct shapes offered,
+			struct str selected, bool puts_all)
 {
 	bool is_listed = false;
 
@@ -141,10 +143,10 @@ static bool put_options(const struct form *f, struct shapes offered, struct str 
 
 		for (int k = 0; k < schema->n_choice; k++)
 			if (puts_all || (!is_listed && str_eq(schema->choice[k]->json, selected)))
-				is_listed |= put_option(f, selected, schema->choice[k]->json,
+				is_listed |= put_option(out, selected, schema->choice[k]->json,
 							shown_choice(f, schema->choice[k]));
 		if (!schema->n_choice && (puts_all || (!is_listed && str_is(selected, "null"))))
-			is_listed |= put_option(f, selected, STR_OF("null"),
+			is_listed |= put_option(out, selected, STR_OF("null"),
 						name_of_shape(f, offered.shape[i]));
 	}
 	return is_listed;
@@ -204,11 +206,9 @@ static void put_choice(struct row *row, const struct place *place)
 	const int menu_no = has_room ? 0 : menu_for(f, offered, n_bytes);
 
 	row->is_folded |= !has_room && !menu_no;
-	json_put_int(&f->req->data, "menu_no", menu_no);
-	json_open(&f->req->data, "options", '[');
-	if (!put_options(f, offered, json, has_room))
-		put_option(f, json, json, place->text);
-	json_close(&f->req->data, ']');
+	template_add_int(row->data, "menu_no", menu_no);
+	if (!put_options(f, row->data, offered, json, has_room))
+		put_option(row->data, json, json, place->text);
 }
 
 static void put_hint(struct row *row, const struct schema *declared)
@@ -218,10 +218,10 @@ static void put_hint(struct row *row, const struct schema *declared)
 		take_room(row, whole.n) ? whole : values_abridge(row->form->req, whole);
 
 	row->is_folded |= !str_eq(shown, whole);
-	json_put_str(&row->form->req->data, "hint", shown);
+	template_add_text(row->data, "hint", shown);
 }
 
-static void put_box(const struct form *f, const struct place *place)
+static void put_box(const struct row *row, const struct place *place)
 {
 	const struct schema *schema =
 		place->control == CONTROL_TEXT ? place->shape->schema : nullptr;
@@ -230,16 +230,16 @@ static void put_box(const struct form *f, const struct place *place)
 				     : place->control == CONTROL_NUMBER;
 	int64_t n_characters = 0;
 
-	json_put_bool(&f->req->data, "has_box", true);
-	json_put_str(&f->req->data, "entered", place->text);
-	json_put_bool(&f->req->data, "is_line", is_short && !str_has_any(place->text, "\r\n"));
+	template_add_bool(row->data, "has_box", true);
+	template_add_text(row->data, "entered", place->text);
+	template_add_bool(row->data, "is_line", is_short && !str_has_any(place->text, "\r\n"));
 	if (!schema || schema->max_length == INT64_MAX)
 		return;
 	for (size_t i = 0; i < place->text.n; i++)
 		n_characters += (place->text.p[i] & 0xC0) != 0x80;
-	json_put_str(&f->req->data, "counter",
-		     arena_printf(f->req->a, "%lld/%lld", (long long)n_characters,
-				  (long long)schema->max_length));
+	template_add_text(row->data, "counter",
+			  arena_printf(row->form->req->a, "%lld/%lld", (long long)n_characters,
+				       (long long)schema->max_length));
 }
 
 /* The items of a tuple keep their places, and a required member stays. */
@@ -263,102 +263,90 @@ static void put_additions(struct row *row, const struct schema *schema)
 	const struct json_node *node = row->node;
 	const struct schema *item = controls_item(schema, node->n_child);
 
-	json_open(&f->req->data, "additions", '[');
 	if (node->kind == JSON_ARRAY && node->n_child < schema->max_items && (!item || item->types))
-		put_button(row, "add", 0, str_c(tr(f->req, "Item", nullptr)));
+		put_button(row, "additions", "add", 0, str_c(tr(f->req, "Item", nullptr)));
 	for (int i = 0; node->kind == JSON_OBJECT && i < schema->n_member && !row->is_folded; i++) {
 		const struct schema_member *member = &schema->member[i];
 
 		if (!json_node_get(node, member->name) && member->schema->types)
 			put_button(
-				row, "add", i,
+				row, "additions", "add", i,
 				values_member_label(&f->tree, node, member->name, member->schema));
 	}
 	if (node->kind == JSON_OBJECT && schema->other_member && schema->other_member->types &&
 	    node->n_child < schema->max_members)
-		put_button(row, "add", schema->n_member, str_c(tr(f->req, "Key", nullptr)));
-	json_close(&f->req->data, ']');
+		put_button(row, "additions", "add", schema->n_member,
+			   str_c(tr(f->req, "Key", nullptr)));
 }
 
-static struct row open_row(struct form *f, const struct json_node *node)
+static struct row add_row(struct form *f, const struct json_node *node)
 {
-	const struct row row = {f, node, .place = values_place(&f->tree, node)};
+	const struct row row = {f, node, template_add_item(f->data, "controls"),
+				.place = values_place(&f->tree, node)};
 
-	json_open(&f->req->data, nullptr, '{');
-	json_put_str(&f->req->data, "path", node->path);
-	json_put_str(&f->req->data, "place", row.place);
-	json_put_bool(&f->req->data, "is_root", !node->parent);
+	template_add_text(row.data, "path", node->path);
+	template_add_text(row.data, "place", row.place);
+	template_add_bool(row.data, "is_root", !node->parent);
 	return row;
-}
-
-static void close_row(const struct row *row)
-{
-	json_put_bool(&row->form->req->data, "is_folded", row->is_folded);
-	json_close(&row->form->req->data, '}');
 }
 
 static void put_rows(struct form *f, const struct json_node *node, const struct schema *parent)
 {
 	static const char *const controls[] = {"group",	   "text", "number", "choice",
 					       "checkbox", "null", "json"};
-	struct json_out *out = &f->req->data;
 	const struct value_schema *described = &f->tree.described[node - f->tree.root];
 	const struct place place = controls_place(&f->tree, node);
 	const bool is_group = place.control == CONTROL_GROUP;
-	struct row row = open_row(f, node);
+	struct row row = add_row(f, node);
 
-	json_put_int(out, "node_no", node - f->tree.root + 1);
-	request_put(f->req, "control", controls[place.control]);
-	json_put_str(out, "label", values_label(&f->tree, node));
-	json_put_bool(out, "is_item", node->parent && !node->key.p);
-	json_put_bool(out, "has_own_key", node->key.p && !described->has_declared_key);
-	json_put_str(out, "own_key", node->key);
-	json_put_bool(out, "is_removable", is_removable(node, parent));
-	json_put_bool(out, "is_checked", str_is(node->json, "true"));
-	json_put_bool(out, "has_passage", items_at(f->view, node).nodes.quote == node);
+	template_add_int(row.data, "node_no", node - f->tree.root + 1);
+	template_add_chars(row.data, "control", controls[place.control]);
+	template_add_text(row.data, "label", values_label(&f->tree, node));
+	template_add_bool(row.data, "is_item", node->parent && !node->key.p);
+	template_add_bool(row.data, "has_own_key", node->key.p && !described->has_declared_key);
+	template_add_text(row.data, "own_key", node->key);
+	template_add_bool(row.data, "is_removable", is_removable(node, parent));
+	template_add_bool(row.data, "is_checked", str_is(node->json, "true"));
+	template_add_bool(row.data, "has_passage", items_at(f->view, node).nodes.quote == node);
 	put_other_shapes(&row, &place, parent);
 	put_hint(&row, described->declared);
-	values_put_notes(f->req, f->notes, node, is_group ? 1 : node->size);
+	values_put_notes(row.data, f->notes, node, is_group ? 1 : node->size);
 	if (place.control == CONTROL_CHOICE)
 		put_choice(&row, &place);
 	else if (!is_group && place.control != CONTROL_CHECKBOX && place.control != CONTROL_NULL)
-		put_box(f, &place);
-	close_row(&row);
+		put_box(&row, &place);
+	template_add_bool(row.data, "is_folded", row.is_folded);
 	if (!is_group)
 		return;
 	JSON_FOR_CHILDREN(child, node)
 		put_rows(f, child, place.shape->schema);
-	row = open_row(f, node);
-	json_put_bool(out, "is_end", true);
+	row = add_row(f, node);
+	template_add_bool(row.data, "is_end", true);
 	put_additions(&row, place.shape->schema);
-	close_row(&row);
+	template_add_bool(row.data, "is_folded", row.is_folded);
 }
 
 static void put_menus(const struct form *f)
 {
-	json_open(&f->req->data, "menus", '[');
 	for (int i = 0; i < f->n_menu; i++) {
-		json_open(&f->req->data, nullptr, '{');
-		json_put_int(&f->req->data, "menu_no", i + 1);
-		json_open(&f->req->data, "options", '[');
-		put_options(f, f->menu[i], str_c(nullptr), true);
-		json_close(&f->req->data, ']');
-		json_close(&f->req->data, '}');
+		struct template_data *menu = template_add_item(f->data, "menus");
+
+		template_add_int(menu, "menu_no", i + 1);
+		put_options(f, menu, f->menu[i], str_c(nullptr), true);
 	}
-	json_close(&f->req->data, ']');
 }
 
-void form_put(struct ui_request *req, const struct job_view *view, const struct answer *text,
-	      struct notes notes)
+void form_put(struct ui_request *req, struct template_data *out, const struct job_view *view,
+	      const struct answer *text, struct notes notes)
 {
-	struct form f = {req, values_describe(req, view->profile, values_root(text)), notes, view,
+	struct form f = {req,
+			 values_describe(req, view->profile, values_root(text)),
+			 notes,
+			 view,
+			 .data = template_add_object(out, "form"),
 			 .unfolded = form_change(req).path};
 
-	json_open(&req->data, "form", '{');
-	json_put_str(&req->data, "json", f.tree.root->json);
-	json_open(&req->data, "controls", '[');
+	template_add_text(f.data, "json", f.tree.root->json);
 	put_rows(&f, f.tree.root, nullptr);
-	json_close(&req->data, ']');
 	put_menus(&f);
-	json_close(&req->data, '}');
 }

@@ -23,7 +23,8 @@ struct change form_change(const struct ui_request *);
 struct answer form_blank(struct ui_request *, const struct profile *);
 
 /* Adds `form`, the data of form.html. */
-void form_put(struct ui_request *, const struct job_view *, const struct answer *, struct notes);
+void form_put(struct ui_request *, struct template_data *out, const struct job_view *,
+	      const struct answer *, struct notes);
 
 /* Returns the JSON of the request's form. Sets *error if that is not quite what was entered. */
 struct str form_read(struct ui_request *, const struct profile *, const char **error);

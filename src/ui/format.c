@@ -13,6 +13,7 @@
 #include "rendering.h"
 
 #include <math.h>
+#include <stdlib.h>
 #include <time.h>
 
 #define MINUS "\u2212"
@@ -156,17 +157,11 @@ static const struct {
 	{"points", .of_number = points_of},
 };
 
-struct str format_value(struct ui_request *req, const char *format, const struct json *value)
+struct str format_value(struct ui_request *req, const char *format, struct str text, bool is_number)
 {
-	char digits[JSON_INT_BYTES];
-	const bool is_number = json_kind(value) == JSON_INT || json_kind(value) == JSON_DOUBLE;
-	struct str text = STR(""), plural = str_c(format), singular;
+	struct str plural = str_c(format), singular;
 	struct tm time;
 
-	if (is_number)
-		text = arena_str(req->a, json_number(value, digits));
-	else if (json_kind(value) == JSON_STRING)
-		text = json_str(value);
 	if (!*format || !text.n)
 		return text;
 	if (str_has(plural, "/") && str_part(&plural, "/", &singular))
@@ -177,7 +172,7 @@ struct str format_value(struct ui_request *req, const char *format, const struct
 		if (formats[i].of_text)
 			return formats[i].of_text(req, text);
 		if (formats[i].of_number && is_number)
-			return str_c(formats[i].of_number(req, json_double(value)));
+			return str_c(formats[i].of_number(req, strtod(text.p, nullptr)));
 		if (formats[i].of_time && read_time(req, text, &time))
 			return str_c(formats[i].of_time(req, &time));
 		return STR_OF("");

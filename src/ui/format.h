@@ -25,9 +25,8 @@
 
 #include "request.h"
 
-/* Returns plain text in the request's arena. It is empty if @value is NULL or has the wrong
- * type. */
-struct str format_value(struct ui_request *, const char *format, const struct json *value);
+/* Returns plain text, which is empty if the value has the wrong type. @text ends with a NUL. */
+struct str format_value(struct ui_request *, const char *format, struct str text, bool is_number);
 struct str format_url(struct ui_request *, struct str);
 struct str format_words(struct ui_request *, struct str name);
 

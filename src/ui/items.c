@@ -69,11 +69,11 @@ static const char *with_place(const struct search *s, const char *fault,
 				? tr(req, "The quoted words are on page {page} of {id}.", "page",
 				     page, "id", id, nullptr)
 				: tr(req, "The quoted words are in {id}.", "id", id, nullptr);
-		json_put_str(&req->data, "found_link",
-			     arena_printf(req->a, "/source?job=%s&no=%d&page=%s&at=%lld",
-					  s->view->job_no,
-					  (int)(found.source - s->view->job.spec.sources) + 1, page,
-					  (long long)found.span.at));
+		template_add_text(req->data, "found_link",
+				  arena_printf(req->a, "/source?job=%s&no=%d&page=%s&at=%lld",
+					       s->view->job_no,
+					       (int)(found.source - s->view->job.spec.sources) + 1,
+					       page, (long long)found.span.at));
 	}
 	return fault ? join_sentences(req, fault, place) : place;
 }

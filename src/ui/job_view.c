@@ -168,7 +168,7 @@ enum text_form job_view_format_of(const struct json *row)
 }
 
 /* SQL cannot tell where the words are in the flat text of a typed one. */
-void job_view_put_matches(struct ui_request *req, const struct json *row)
+void job_view_put_matches(struct ui_request *req, struct template_data *out, const struct json *row)
 {
 	const struct str body = member_str(row, "body");
 	const struct json *marks = json_get(row, "marks");
@@ -177,7 +177,7 @@ void job_view_put_matches(struct ui_request *req, const struct json *row)
 		marks = request_query(req, SQL(ui_matches_spans),
 				      answer_of_json(req->a, nullptr, body).text.p,
 				      member_str(row, "pattern").p);
-	passages_put_marks(req, "excerpt", job_view_format_of(row), body, marks, true);
+	passages_put_marks(req, out, "excerpt", job_view_format_of(row), body, marks, true);
 }
 
 static struct str plain_opening(struct arena *a, const struct json *row)
@@ -280,7 +280,7 @@ static struct str find_subject(struct arena *a, const struct job_view *view)
 	return str_c(nullptr);
 }
 
-void job_view_put_heading(struct ui_request *req, const struct json *row)
+void job_view_put_heading(struct ui_request *req, struct template_data *out, const struct json *row)
 {
 	enum { CHARACTERS_MAX = 200 };
 	struct job_view view;
@@ -297,8 +297,8 @@ void job_view_put_heading(struct ui_request *req, const struct json *row)
 		if (str_eq(heading, line))
 			rest = str_trim(str_sub(rest, line.n, rest.n));
 	}
-	json_put_str(&req->data, "heading", shortened(req->a, heading, CHARACTERS_MAX));
-	json_put_str(&req->data, "beginning", shortened(req->a, rest, CHARACTERS_MAX));
+	template_add_text(out, "heading", shortened(req->a, heading, CHARACTERS_MAX));
+	template_add_text(out, "beginning", shortened(req->a, rest, CHARACTERS_MAX));
 }
 
 enum { WORD_BYTES_MAX = 20 }; /* a longer value may wrap in its cell */
@@ -364,47 +364,41 @@ static void add_to_table(struct list_table *t, const struct shown_variable *vari
 }
 
 /* Adds the row of the item that value @first belongs to, and returns the next item's first. */
-static int put_item(struct json_out *out, const struct list_table *t, int first)
+static int put_item(struct template_data *out, const struct list_table *t, int first)
 {
 	int end = first;
+	struct template_data *item = template_add_item(out, "items");
 
 	while (end < t->n_value && t->path[end].item == t->path[first].item)
 		end++;
-	json_open(out, nullptr, '{');
-	json_put_int(out, "no", t->path[first].item + 1);
-	json_open(out, "cells", '[');
+	template_add_int(item, "no", t->path[first].item + 1);
 	for (int column = 0; column < t->n_column; column++) {
 		int i = first;
 
 		while (i < end && t->column_of[i] != column)
 			i++;
 		const struct str value = i < end ? t->value[i]->value : str_c(nullptr);
+		struct template_data *cell = template_add_item(item, "cells");
 
-		json_open(out, nullptr, '{');
-		json_put_str(out, "value", value);
-		json_put_bool(out, "is_word", value.n <= WORD_BYTES_MAX && !str_has(value, " "));
-		json_close(out, '}');
+		template_add_text(cell, "value", value);
+		template_add_bool(cell, "is_word",
+				  value.n <= WORD_BYTES_MAX && !str_has(value, " "));
 	}
-	json_close(out, ']');
-	json_close(out, '}');
 	return end;
 }
 
 static void put_table(struct ui_request *req, const struct job_view *view,
 		      const struct list_table *t)
 {
-	json_open(&req->data, nullptr, '{');
-	json_put_str(&req->data, "label", label_of(req, view, t->path[0].list));
-	json_put_bool(&req->data, "is_private", t->value[0]->is_private);
-	json_open(&req->data, "columns", '[');
+	struct template_data *table = template_add_item(req->data, "lists");
+	struct template_data *columns = template_add_list(table, "columns");
+
+	template_add_text(table, "label", label_of(req, view, t->path[0].list));
+	template_add_bool(table, "is_private", t->value[0]->is_private);
 	for (int i = 0; i < t->n_column && (t->n_column > 1 || t->column[0].n); i++)
-		json_put_str(&req->data, nullptr, label_of(req, view, t->column[i]));
-	json_close(&req->data, ']');
-	json_open(&req->data, "items", '[');
+		template_add_text(columns, nullptr, label_of(req, view, t->column[i]));
 	for (int i = 0; i < t->n_value;)
-		i = put_item(&req->data, t, i);
-	json_close(&req->data, ']');
-	json_close(&req->data, '}');
+		i = put_item(table, t, i);
 }
 
 static void put_lists(struct ui_request *req, const struct job_view *view,
@@ -413,7 +407,6 @@ static void put_lists(struct ui_request *req, const struct job_view *view,
 	bool *is_done = arena_array(req->a, bool, n);
 	struct list_table *t = arena_array(req->a, struct list_table, 1);
 
-	json_open(&req->data, "lists", '[');
 	for (int first = 0; first < n; first++) {
 		const struct str list = list_path_of(variable[first].name).list;
 
@@ -431,7 +424,6 @@ static void put_lists(struct ui_request *req, const struct job_view *view,
 		}
 		put_table(req, view, t);
 	}
-	json_close(&req->data, ']');
 }
 
 void job_view_put_variables(struct ui_request *req, const struct job_view *view,
@@ -439,22 +431,21 @@ void job_view_put_variables(struct ui_request *req, const struct job_view *view,
 {
 	int n_private = 0;
 
-	json_open(&req->data, "variables", '[');
 	for (int i = 0; i < n; i++) {
 		n_private += variable[i].is_private;
 		if (list_path_of(variable[i].name).list.p)
 			continue;
-		json_open(&req->data, nullptr, '{');
-		json_put_str(&req->data, "label", label_of(req, view, variable[i].name));
-		json_put_str(&req->data, "value", variable[i].value);
-		json_put_bool(&req->data, "is_private", variable[i].is_private);
-		json_put_str(&req->data, "formula", variable[i].formula);
-		json_close(&req->data, '}');
+
+		struct template_data *item = template_add_item(req->data, "variables");
+
+		template_add_text(item, "label", label_of(req, view, variable[i].name));
+		template_add_text(item, "value", variable[i].value);
+		template_add_bool(item, "is_private", variable[i].is_private);
+		template_add_text(item, "formula", variable[i].formula);
 	}
-	json_close(&req->data, ']');
 	put_lists(req, view, variable, n);
-	json_put_bool(&req->data, "has_variables", n > n_private);
-	json_put_bool(&req->data, "has_private_variables", n_private > 0);
+	template_add_bool(req->data, "has_variables", n > n_private);
+	template_add_bool(req->data, "has_private_variables", n_private > 0);
 }
 
 /* If a variable kept the job from the standard text, moves it to the front. Adds its value as
@@ -475,7 +466,7 @@ static void promote_deciding_variable(struct ui_request *req, const struct job_v
 		memmove(shown + 1, shown, (size_t)i * sizeof(*shown));
 		shown[0] = one;
 		if (!one.is_private)
-			json_put_str(&req->data, "deciding_value", one.value);
+			template_add_text(req->data, "deciding_value", one.value);
 	}
 }
 
@@ -486,14 +477,14 @@ void job_view_put_request(struct ui_request *req, const struct job_view *view)
 	int n_shown = 0;
 
 	req->is_markdown = view->profile->format == OUTPUT_MARKDOWN;
-	json_put_str(&req->data, "job_id", job->id);
-	json_put_str(&req->data, "customer", job_view_variable(view, VARIABLE_NAME));
-	json_put_str(&req->data, "subject", find_subject(req->a, view));
+	template_add_text(req->data, "job_id", job->id);
+	template_add_text(req->data, "customer", job_view_variable(view, VARIABLE_NAME));
+	template_add_text(req->data, "subject", find_subject(req->a, view));
 	request_put(req, "job_no", view->job_no);
 	request_put_form_id(req);
-	json_put_str(&req->data, "task", job->spec.task);
-	json_put_str(&req->data, "text_lang",
-		     job->spec.language_code.p ? job->spec.language_code : str_c("en"));
+	template_add_text(req->data, "task", job->spec.task);
+	template_add_text(req->data, "text_lang",
+			  job->spec.language_code.p ? job->spec.language_code : str_c("en"));
 	/* An implied currency or zone is left out, because the formatted values show it. */
 	for (int i = 0; i < job->n_variable; i++) {
 		const struct job_variable *one = &job->variable[i];
@@ -511,31 +502,28 @@ void job_view_put_context(struct ui_request *req, const struct job_view *view)
 {
 	enum { SHORT_SOURCE_BYTES = 2000 };
 	const struct job_spec *spec = &view->job.spec;
+	struct template_data *constraints = template_add_list(req->data, "constraints");
 
-	json_put_bool(&req->data, "has_constraints",
-		      view->profile->n_constraint + spec->n_constraint > 0);
-	json_open(&req->data, "constraints", '[');
+	template_add_bool(req->data, "has_constraints",
+			  view->profile->n_constraint + spec->n_constraint > 0);
 	for (int i = 0; i < view->profile->n_constraint; i++) {
 		const struct str text = localized_text(&view->profile->constraint[i], spec->locale);
 
 		if (text.p)
-			json_put_str(&req->data, nullptr, text);
+			template_add_text(constraints, nullptr, text);
 	}
 	for (int i = 0; i < spec->n_constraint; i++)
-		json_put_str(&req->data, nullptr, spec->constraint[i]);
-	json_close(&req->data, ']');
+		template_add_text(constraints, nullptr, spec->constraint[i]);
 	if (sources_are_long(spec)) {
 		long_sources_put(req, view);
 		return;
 	}
-	json_open(&req->data, "sources", '[');
 	for (int i = 0; i < spec->n_source; i++) {
-		json_open(&req->data, nullptr, '{');
-		json_put_str(&req->data, "id", spec->sources[i].id);
-		json_put_str(&req->data, "title", spec->sources[i].title);
-		json_put_str(&req->data, "text", spec->sources[i].text);
-		json_put_bool(&req->data, "is_short", spec->sources[i].text.n < SHORT_SOURCE_BYTES);
-		json_close(&req->data, '}');
+		struct template_data *item = template_add_item(req->data, "sources");
+
+		template_add_text(item, "id", spec->sources[i].id);
+		template_add_text(item, "title", spec->sources[i].title);
+		template_add_text(item, "text", spec->sources[i].text);
+		template_add_bool(item, "is_short", spec->sources[i].text.n < SHORT_SOURCE_BYTES);
 	}
-	json_close(&req->data, ']');
 }

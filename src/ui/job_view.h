@@ -46,9 +46,9 @@ const char *job_view_caption(struct ui_request *, const char *job_no);
 /* The format of a row of a list, which has the columns of shown_text(). */
 enum text_form job_view_format_of(const struct json *row);
 /* Adds `excerpt` for such a row, with the matches of its `pattern`. */
-void job_view_put_matches(struct ui_request *, const struct json *row);
+void job_view_put_matches(struct ui_request *, struct template_data *out, const struct json *row);
 /* Adds `heading` and `beginning` for such a row, which also has `no` and `lacks_fixed_subject`. */
-void job_view_put_heading(struct ui_request *, const struct json *row);
+void job_view_put_heading(struct ui_request *, struct template_data *out, const struct json *row);
 
 /* Returns the job's first value of this type, or the absent string. */
 struct str job_view_variable(const struct job_view *, enum variable_type);

@@ -49,27 +49,29 @@ struct layout {
 
 void remarks_find(struct layout *l, struct failed_checks checks, const struct json *issues);
 const char *remark_tone(const struct remark *remark);
-void remarks_put(struct layout *l);
+void remarks_put(struct layout *l, struct template_data *out);
 
 /* ---- runs.c ---- */
 
 /* A copied figure needs no row, because it links to its passage. */
-void runs_put_figures(struct layout *l);
+void runs_put_figures(struct layout *l, struct template_data *out);
 void runs_find_passages(struct layout *l, const struct json *findings);
-void runs_put_pins(struct layout *l, int64_t at);
+void runs_put_pins(struct layout *l, struct template_data *out, int64_t at);
 /* Moves past the changes that end by byte @at, and adds a run for each omission among them. */
-void runs_put_omissions(struct layout *l, int64_t at);
-void runs_put(struct layout *l, struct span span);
-bool runs_put_markdown(struct layout *l, struct frame frame);
+void runs_put_omissions(struct layout *l, struct template_data *runs, int64_t at);
+void runs_put(struct layout *l, struct template_data *out, struct span span);
+bool runs_put_markdown(struct layout *l, struct template_data *out, struct frame frame);
 void runs_begin_part(struct layout *l, int i);
 /* A subject, or a short field such as a verdict, is a line in the header. Returns whether it is. */
-bool runs_put_part(struct layout *l, int i, const struct answer *typed);
+bool runs_put_part(struct layout *l, struct template_data *parts, int i,
+		   const struct answer *typed);
 /* Like runs_put_part(), for a field that the template fixes. */
-bool runs_put_fixed_part(struct layout *l, struct str name);
+bool runs_put_fixed_part(struct layout *l, struct template_data *parts, struct str name);
 
 /* ---- output_values.c ---- */
 
 /* Adds `values`, and `form` unless proposal_put_verdict() has added that of an edit. */
-void output_values_put(struct layout *l, struct failed_checks checks, bool has_form);
+void output_values_put(struct layout *l, struct template_data *out, struct failed_checks checks,
+		       bool has_form);
 
 #endif

@@ -40,79 +40,79 @@ int64_t long_sources_cut(struct str text, int64_t at)
 	return (int64_t)str_cut(text, (size_t)at).n;
 }
 
-static void put_pages(struct json_out *out, struct page_marks *m, struct span span, bool is_kept)
+static void put_pages(struct template_data *out, struct page_marks *m, struct span span,
+		      bool is_kept)
 {
 	struct str rest = span_text(m->source->text, span), text;
 
 	while (rest.n > 0 && str_part(&rest, "\f", &text)) {
 		if (text.n == 0)
 			continue;
-		json_open(out, nullptr, '{');
-		json_put_int(out, "page_no", page_mark_at(m, span_of(m->source->text, text).at));
-		json_put_str(out, "piece", text);
-		json_put_bool(out, "is_kept", is_kept);
-		json_close(out, '}');
+
+		struct template_data *piece = template_add_item(out, "pieces");
+
+		template_add_int(piece, "page_no",
+				 page_mark_at(m, span_of(m->source->text, text).at));
+		template_add_text(piece, "piece", text);
+		template_add_bool(piece, "is_kept", is_kept);
 	}
 }
 
-void long_sources_put_pieces(struct ui_request *req, struct page_marks *m, struct span span)
+void long_sources_put_pieces(struct template_data *out, struct page_marks *m, struct span span)
 {
 	int64_t at = span.at;
 
-	json_open(&req->data, "pieces", '[');
 	for (int i = 0; i < m->source->n_excerpt; i++) {
 		const struct span kept = span_overlap(m->source->excerpt[i], span);
 
 		if (kept.n <= 0)
 			continue;
-		put_pages(&req->data, m, span_between(at, kept.at), false);
-		put_pages(&req->data, m, kept, true);
+		put_pages(out, m, span_between(at, kept.at), false);
+		put_pages(out, m, kept, true);
 		at = span_end(kept);
 	}
-	put_pages(&req->data, m, span_between(at, span_end(span)), false);
-	json_close(&req->data, ']');
+	put_pages(out, m, span_between(at, span_end(span)), false);
 }
 
 /* Lists as many excerpts as there is @room for, and reduces that. */
-static void put_excerpts(struct ui_request *req, const struct source *source, int64_t *room)
+static void put_excerpts(struct template_data *out, const struct source *source, int64_t *room)
 {
 	struct page_marks marks = {.source = source};
 	const struct span *e = source->excerpt, *end = e + source->n_excerpt;
+	struct template_data *listed = template_add_list(out, "listed");
 
-	json_open(&req->data, "listed", '[');
 	for (; e < end && e->n <= *room; e++) {
+		struct template_data *item = template_add_object(listed, nullptr);
+
 		*room -= e->n;
-		json_open(&req->data, nullptr, '{');
-		json_put_int(&req->data, "at", e->at);
-		long_sources_put_pieces(req, &marks, *e);
-		json_close(&req->data, '}');
+		template_add_int(item, "at", e->at);
+		long_sources_put_pieces(item, &marks, *e);
 	}
-	json_close(&req->data, ']');
-	json_put_int(&req->data, "n_unlisted", end - e);
-	json_put_int(&req->data, "unlisted_at", e < end ? e->at : 0);
+	template_add_int(out, "n_unlisted", end - e);
+	template_add_int(out, "unlisted_at", e < end ? e->at : 0);
 }
 
 void long_sources_put(struct ui_request *req, const struct job_view *view)
 {
 	const struct job_spec *spec = &view->job.spec;
-	struct json_out *out = &req->data;
 	int64_t room = SHOWN_BYTES_MAX;
 
 	if (spec->excerpts) {
-		json_open(out, "kept_excerpts", '{');
-		excerpts_put_summary(out, spec);
-		json_close(out, '}');
+		struct template_data *summary = template_add_object(req->data, "kept_excerpts");
+
+		template_add_int(summary, "kept_bytes", sources_shown_bytes(spec));
+		template_add_int(summary, "source_bytes", sources_bytes(spec));
+		template_add_bool(summary, "has_dropped", spec->excerpts->has_dropped);
 	}
-	json_open(out, "long_sources", '[');
 	for (int i = 0; i < spec->n_source; i++) {
-		json_open(out, nullptr, '{');
-		json_put_str(out, "id", spec->sources[i].id);
-		json_put_str(out, "title", spec->sources[i].title);
-		request_put(req, "source_link",
-			    arena_printf(req->a, "/source?job=%s&no=%d", view->job_no, i + 1).p);
-		json_put_int(out, "n_excerpts", spec->sources[i].n_excerpt);
-		put_excerpts(req, &spec->sources[i], &room);
-		json_close(out, '}');
+		struct template_data *item = template_add_item(req->data, "long_sources");
+
+		template_add_text(item, "id", spec->sources[i].id);
+		template_add_text(item, "title", spec->sources[i].title);
+		template_add_chars(
+			item, "source_link",
+			arena_printf(req->a, "/source?job=%s&no=%d", view->job_no, i + 1).p);
+		template_add_int(item, "n_excerpts", spec->sources[i].n_excerpt);
+		put_excerpts(item, &spec->sources[i], &room);
 	}
-	json_close(out, ']');
 }

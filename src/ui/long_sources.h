@@ -23,7 +23,7 @@ int64_t page_mark_at(struct page_marks *, int64_t at);
 int64_t long_sources_cut(struct str text, int64_t at);
 
 /* Adds `pieces`, the data of source_pieces.html, for a @span of the source. */
-void long_sources_put_pieces(struct ui_request *, struct page_marks *, struct span span);
+void long_sources_put_pieces(struct template_data *out, struct page_marks *, struct span span);
 
 /* Adds the data of long_sources.html and kept_excerpts.html. */
 void long_sources_put(struct ui_request *, const struct job_view *);

@@ -19,7 +19,8 @@ static bool is_long(const struct job_view *view)
 }
 
 /* Returns whether there is one. With `send`, the email may go to others than the job's customer. */
-static bool put_recipient(struct ui_request *req, const struct job_view *view)
+static bool put_recipient(struct ui_request *req, struct template_data *out,
+			  const struct job_view *view)
 {
 	if (format_is_document(view->profile))
 		return false;
@@ -30,22 +31,20 @@ static bool put_recipient(struct ui_request *req, const struct job_view *view)
 	const struct str name =
 		!to.p || str_eq(to, own) ? job_view_variable(view, VARIABLE_NAME) : str_c(nullptr);
 
-	json_put_str(&req->data, "to_name", name);
-	json_put_str(&req->data, "to_email", to);
-	json_put_bool(&req->data, "has_recipient", to.p || name.p);
+	template_add_text(out, "to_name", name);
+	template_add_text(out, "to_email", to);
+	template_add_bool(out, "has_recipient", to.p || name.p);
 	return to.p || name.p;
 }
 
-static void put_departures(struct layout *l, const struct answer *known)
+static void put_departures(struct layout *l, struct template_data *out, const struct answer *known)
 {
-	struct json_out *out = &l->req->data;
+	struct template_data *departures = template_add_object(out, "departures");
 
 	l->departures = departures_find(l->req->a, l->view, &l->figures, known);
-	json_open(out, "departures", '{');
-	json_put_bool(out, "is_from_standard", known == l->view->job.standard_text);
-	json_put_bool(out, "is_rewritten", l->departures.is_rewritten);
-	json_put_int(out, "n_marked", l->departures.n);
-	json_close(out, '}');
+	template_add_bool(departures, "is_from_standard", known == l->view->job.standard_text);
+	template_add_bool(departures, "is_rewritten", l->departures.is_rewritten);
+	template_add_int(departures, "n_marked", l->departures.n);
 }
 
 void job_view_put_output(struct ui_request *req, const struct job_view *view,
@@ -55,36 +54,35 @@ void job_view_put_output(struct ui_request *req, const struct job_view *view,
 	struct layout l = {.req = req, .view = view, .figures = checks.figures};
 	int n_part;
 	const struct str *name = profile_output_parts(view->profile, &n_part);
+	struct template_data *output = template_add_object(req->data, "output");
+	struct template_data *parts = template_add_list(output, "parts");
 
 	if (view->profile->schema && view->text.text.p)
 		l.tree = values_describe(req, view->profile, values_root(&view->text));
 	remarks_find(&l, checks, json_get(findings, "open"));
 	runs_find_passages(&l, findings);
-	json_open(&req->data, "output", '{');
 	if (known && known->text.p && view->text.text.p)
-		put_departures(&l, known);
-	json_put_bool(&req->data, "is_standard",
-		      str_is(member_str(json_get(view->row, "written"), "code"), "used"));
-	bool has_header = put_recipient(req, view);
+		put_departures(&l, output, known);
+	template_add_bool(output, "is_standard",
+			  str_is(member_str(json_get(view->row, "written"), "code"), "used"));
+	bool has_header = put_recipient(req, output, view);
 
-	json_put_bool(&req->data, "has_text", view->text.text.p != nullptr);
-	json_put_bool(&req->data, "is_edited",
-		      job_view_is_edited(view) || (view->job.kept && view->job.kept->edit_no));
-	json_put_bool(&req->data, "is_long", is_long(view));
-	json_open(&req->data, "parts", '[');
+	template_add_bool(output, "has_text", view->text.text.p != nullptr);
+	template_add_bool(output, "is_edited",
+			  job_view_is_edited(view) || (view->job.kept && view->job.kept->edit_no));
+	template_add_bool(output, "is_long", is_long(view));
 	for (int i = 0, written = 0; !view->profile->schema && i < n_part; i++)
-		has_header |= profile_fixes(view->profile, name[i])
-				      ? runs_put_fixed_part(&l, name[i])
-				      : runs_put_part(&l, written++, typed ? typed : &view->text);
-	json_close(&req->data, ']');
+		has_header |=
+			profile_fixes(view->profile, name[i])
+				? runs_put_fixed_part(&l, parts, name[i])
+				: runs_put_part(&l, parts, written++, typed ? typed : &view->text);
 	if (view->profile->schema)
-		output_values_put(&l, checks, typed != nullptr);
-	json_put_bool(&req->data, "has_header", has_header);
-	json_put_bool(&req->data, "has_remarks", l.n_remark > 0);
-	json_put_int(&req->data, "n_remarks", l.n_remark);
-	json_put_bool(&req->data, "has_several_remarks", l.n_remark > 1);
-	remarks_put(&l);
-	json_put_bool(&req->data, "has_links", sources_put(l.sources) > 0 || l.has_items);
-	runs_put_figures(&l);
-	json_close(&req->data, '}');
+		output_values_put(&l, output, checks, typed != nullptr);
+	template_add_bool(output, "has_header", has_header);
+	template_add_bool(output, "has_remarks", l.n_remark > 0);
+	template_add_int(output, "n_remarks", l.n_remark);
+	template_add_bool(output, "has_several_remarks", l.n_remark > 1);
+	remarks_put(&l, output);
+	template_add_bool(output, "has_links", sources_put(l.sources, output) > 0 || l.has_items);
+	runs_put_figures(&l, output);
 }

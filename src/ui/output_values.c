@@ -82,86 +82,81 @@ void job_view_put_form(struct ui_request *req, const struct job_view *view,
 
 	if (json_size(issues))
 		remarks_find(&l, job_view_check(req, view), issues);
-	form_put(req, view, text, find_notes(&l, text, &checks));
+	form_put(req, req->data, view, text, find_notes(&l, text, &checks));
 }
 
 /* The part of a container or an empty string is never shown, but its pins and omissions are. */
-static void put_pins_only(struct layout *l)
+static void put_pins_only(struct layout *l, struct template_data *out)
 {
-	json_open(&l->req->data, "runs", '[');
-	json_open(&l->req->data, nullptr, '{');
-	runs_put_pins(l, span_end(l->part) - 1);
-	json_close(&l->req->data, '}');
-	runs_put_omissions(l, span_end(l->part));
-	json_close(&l->req->data, ']');
+	struct template_data *runs = template_add_list(out, "runs");
+
+	runs_put_pins(l, template_add_object(runs, nullptr), span_end(l->part) - 1);
+	runs_put_omissions(l, runs, span_end(l->part));
 }
 
-static void put_value(struct layout *l, struct notes notes, const struct json_node *node)
+static void put_value(struct layout *l, struct template_data *out, struct notes notes,
+		      const struct json_node *node)
 {
-	struct json_out *out = &l->req->data;
 	const int i = (int)(node - l->tree.root);
 	const bool is_quoted = json_needs_quotes(l->req->a, node);
 	const bool is_markdown = l->view->profile->format == OUTPUT_MARKDOWN && !is_quoted &&
 				 l->tree.described[i].role == VALUE_PROSE;
 	const bool has_passage = items_at(l->view, node).nodes.quote == node;
+	struct template_data *value = template_add_item(out, "values");
 
 	l->has_items |= has_passage;
 	runs_begin_part(l, i);
-	json_open(out, nullptr, '{');
-	json_put_str(out, "field",
-		     has_passage || node->path.n <= PATH_BYTES_MAX ? node->path : STR_OF(""));
-	json_put_str(out, "label", values_label(&l->tree, node));
-	json_put_bool(out, "is_root", !node->parent);
-	json_put_bool(out, "is_item", node->parent && !node->key.p);
-	json_put_bool(out, "is_group", node->n_child > 0);
-	json_put_bool(out, "has_passage", has_passage);
-	values_put_notes(l->req, notes, node, 1);
-	request_put(l->req, "placeholder", values_placeholder(l->req, node));
-	json_put_bool(out, "is_quoted", is_quoted);
+	template_add_text(value, "field",
+			  has_passage || node->path.n <= PATH_BYTES_MAX ? node->path : STR_OF(""));
+	template_add_text(value, "label", values_label(&l->tree, node));
+	template_add_bool(value, "is_root", !node->parent);
+	template_add_bool(value, "is_item", node->parent && !node->key.p);
+	template_add_bool(value, "is_group", node->n_child > 0);
+	template_add_bool(value, "has_passage", has_passage);
+	values_put_notes(value, notes, node, 1);
+	template_add_chars(value, "placeholder", values_placeholder(l->req, node));
+	template_add_bool(value, "is_quoted", is_quoted);
 	if (!node->text.n || node->kind == JSON_NULL)
-		put_pins_only(l);
-	else if (!is_markdown || !runs_put_markdown(l, (struct frame){.before.n = 0}))
-		runs_put(l, node->span);
-	json_close(out, '}');
+		put_pins_only(l, value);
+	else if (!is_markdown || !runs_put_markdown(l, value, (struct frame){.before.n = 0}))
+		runs_put(l, value, node->span);
 	JSON_FOR_CHILDREN(child, node)
-		put_value(l, notes, child);
+		put_value(l, out, notes, child);
 	if (node->n_child)
-		json_put_raw(out, nullptr, STR_OF("{\"is_end\":true}"));
+		template_add_bool(template_add_item(out, "values"), "is_end", true);
 }
 
 /* A template can print any value, so the members that have one are shown again, as released. */
-static void put_templated(const struct layout *l)
+static void put_templated(const struct layout *l, struct template_data *out)
 {
 	const struct profile *profile = l->view->profile;
 	struct ui_request *req = l->req;
 	const struct answer output = output_render(req->a, profile, &l->view->job, &l->view->text);
 
-	json_open(&req->data, "templated", '[');
 	for (int i = 0; i < profile->n_template; i++) {
 		const struct str key = profile->template[i].field;
 		const struct json_node *member = json_node_get(values_root(&output), key);
 
 		if (!member)
 			continue;
-		json_open(&req->data, nullptr, '{');
-		request_put(req, "label", job_view_label(req, l->view, key));
-		json_put_str(&req->data, "rendered", member->text);
-		json_close(&req->data, '}');
+
+		struct template_data *item = template_add_item(out, "templated");
+
+		template_add_chars(item, "label", job_view_label(req, l->view, key));
+		template_add_text(item, "rendered", member->text);
 	}
-	json_close(&req->data, ']');
 }
 
-void output_values_put(struct layout *l, struct failed_checks checks, bool has_form)
+void output_values_put(struct layout *l, struct template_data *out, struct failed_checks checks,
+		       bool has_form)
 {
 	const struct job_view *view = l->view;
 	const struct answer text = l->tree.root ? view->text : form_blank(l->req, view->profile);
 
-	json_open(&l->req->data, "values", '[');
 	if (l->tree.root)
-		put_value(l, find_notes(l, &text, nullptr), l->tree.root);
-	json_close(&l->req->data, ']');
+		put_value(l, out, find_notes(l, &text, nullptr), l->tree.root);
 	if (l->tree.root && view->profile->n_template)
-		put_templated(l);
+		put_templated(l, out);
 	if (!has_form)
-		form_put(l->req, view, &text, find_notes(l, &text, &checks));
+		form_put(l->req, out, view, &text, find_notes(l, &text, &checks));
 }

@@ -13,32 +13,24 @@ enum { CONTEXT_BYTES = 60, BEGINNING_BYTES = 240, LONG_BYTES = 2000 };
 
 struct quote {
 	struct ui_request *req;
+	struct template_data *runs; /* the list that is being filled */
 	size_t n_bytes;
 	bool is_abridged;
 };
 
-static struct quote open_quote(struct ui_request *req, const char *key)
+static void put_summary(struct template_data *out, const struct quote *q)
 {
-	json_open(&req->data, key, '{');
-	json_open(&req->data, "runs", '[');
-	return (struct quote){.req = req};
-}
-
-static void close_quote(const struct quote *q)
-{
-	json_close(&q->req->data, ']');
-	json_put_bool(&q->req->data, "is_long", q->n_bytes > LONG_BYTES);
-	json_put_bool(&q->req->data, "is_abridged", q->is_abridged);
-	json_close(&q->req->data, '}');
+	template_add_bool(out, "is_long", q->n_bytes > LONG_BYTES);
+	template_add_bool(out, "is_abridged", q->is_abridged);
 }
 
 static void put_run(struct quote *q, const char *kind, struct str text, const struct json *mark)
 {
-	json_open(&q->req->data, nullptr, '{');
-	request_put(q->req, "kind", kind);
-	json_put_str(&q->req->data, "run", text);
-	request_put_json(q->req, "mark", mark);
-	json_close(&q->req->data, '}');
+	struct template_data *run = template_add_object(q->runs, nullptr);
+
+	template_add_chars(run, "kind", kind);
+	template_add_text(run, "run", text);
+	template_add_json(run, "mark", mark);
 	q->n_bytes += text.n;
 }
 
@@ -83,10 +75,12 @@ static struct passages passages_new(struct ui_request *req, struct str text, siz
 				 .passage = arena_array(req->a, struct passage, n_max)};
 }
 
-static void put_rendered_runs(void *context, struct span span, struct str shown)
+static void put_rendered_runs(void *context, struct template_data *runs, struct span span,
+			      struct str shown)
 {
 	struct passages *p = context;
 
+	p->quote.runs = runs;
 	for (int64_t at = span.at;;) {
 		for (; p->next < p->n && span_end(p->span[p->next]) <= at; p->next++) {
 			if (p->passage[p->next].deleted.p)
@@ -115,11 +109,8 @@ static void put_rendered_runs(void *context, struct span span, struct str shown)
 	}
 }
 
-static bool put_rendered(struct passages *p, const char *key, bool may_abridge)
+static bool put_rendered(struct passages *p, struct template_data *out, bool may_abridge)
 {
-	struct json_out *out = &p->quote.req->data;
-	const struct json_out before = *out;
-	const size_t n_before = out->buf->n;
 	struct rendering r = {.req = p->quote.req,
 			      .text = p->text,
 			      .field.n = (int64_t)p->text.n,
@@ -129,16 +120,11 @@ static bool put_rendered(struct passages *p, const char *key, bool may_abridge)
 			      .put_runs = put_rendered_runs,
 			      .context = p};
 
-	json_open(out, key, '{');
-	if (!rendering_put(&r)) {
-		buf_truncate(out->buf, n_before);
-		*out = before;
+	if (!rendering_put(out, &r))
 		return false;
-	}
-	json_put_bool(out, "is_passage", true);
-	json_put_bool(out, "is_long", p->quote.n_bytes > LONG_BYTES);
-	json_put_bool(out, "is_abridged", r.is_abridged);
-	json_close(out, '}');
+	p->quote.is_abridged = r.is_abridged;
+	template_add_bool(out, "is_passage", true);
+	put_summary(out, &p->quote);
 	return true;
 }
 
@@ -270,27 +256,28 @@ static void keep_changed_values(struct arena *a, struct str *before, struct str 
 	*after = arena_take(a, &new);
 }
 
-void passages_put_changes(struct ui_request *req, const char *key, enum text_form format,
-			  struct str before, struct str after)
+void passages_put_changes(struct ui_request *req, struct template_data *out, const char *key,
+			  enum text_form format, struct str before, struct str after)
 {
 	int n;
 
 	if (!before.p || !after.p || str_eq(before, after)) {
-		json_put_null(&req->data, key);
+		template_add_json(out, key, nullptr);
 		return;
 	}
 	if (format == TEXT_TYPED)
 		keep_changed_values(req->a, &before, &after);
 
 	const struct diff *run = diff_phrases(req->a, before, after, &n);
+	struct template_data *quoted = template_add_object(out, key);
 
 	if (format == TEXT_MARKDOWN) {
 		struct passages changes = find_changes(req, before, after, run, n);
 
-		if (put_rendered(&changes, key, true))
+		if (put_rendered(&changes, quoted, true))
 			return;
 	}
-	struct quote q = open_quote(req, key);
+	struct quote q = {req, .runs = template_add_list(quoted, "runs")};
 
 	for (int i = 0; i < n; i++) {
 		if (run[i].kind == DIFF_KEPT)
@@ -299,7 +286,7 @@ void passages_put_changes(struct ui_request *req, const char *key, enum text_for
 			put_run(&q, run[i].kind == DIFF_DELETED ? "deleted" : "inserted",
 				run[i].text, nullptr);
 	}
-	close_quote(&q);
+	put_summary(quoted, &q);
 }
 
 static struct str without_markup(struct arena *a, enum text_form format, struct str text)
@@ -311,18 +298,18 @@ static struct str without_markup(struct arena *a, enum text_form format, struct 
 	return rendering_quote(a, &pieces, text, (struct span){.n = (int64_t)text.n});
 }
 
-void passages_put_brief_changes(struct ui_request *req, const char *key, enum text_form format,
-				struct str before, struct str after)
+void passages_put_brief_changes(struct ui_request *req, struct template_data *out, const char *key,
+				enum text_form format, struct str before, struct str after)
 {
 	const struct str old = without_markup(req->a, format, before);
 	const struct str new = without_markup(req->a, format, after);
 
 	if (format == TEXT_TYPED)
-		passages_put_changes(req, key, format, before, after);
+		passages_put_changes(req, out, key, format, before, after);
 	else if (str_eq(old, new)) /* only the markup has changed */
-		passages_put_changes(req, key, TEXT_PLAIN, before, after);
+		passages_put_changes(req, out, key, TEXT_PLAIN, before, after);
 	else
-		passages_put_changes(req, key, TEXT_PLAIN, old, new);
+		passages_put_changes(req, out, key, TEXT_PLAIN, old, new);
 }
 
 /* Takes up to @n bytes from *rest, without splitting a character. */
@@ -335,13 +322,16 @@ static struct str take(struct str *rest, int64_t n)
 }
 
 /* Where marks overlap, the later one begins at the end of the earlier one. */
-void passages_put_marks(struct ui_request *req, const char *key, enum text_form format,
-			struct str text, const struct json *marks, bool may_abridge)
+void passages_put_marks(struct ui_request *req, struct template_data *out, const char *key,
+			enum text_form format, struct str text, const struct json *marks,
+			bool may_abridge)
 {
+	struct template_data *quoted = template_add_object(out, key);
+
 	if (format == TEXT_MARKDOWN) {
 		struct passages flagged = find_marks(req, text, marks);
 
-		if (put_rendered(&flagged, key, may_abridge))
+		if (put_rendered(&flagged, quoted, may_abridge))
 			return;
 	}
 	const int n = (int)json_size(marks);
@@ -353,7 +343,7 @@ void passages_put_marks(struct ui_request *req, const char *key, enum text_form 
 	if (format == TEXT_TYPED)
 		text = json_readable_marked(req->a, tree_of(req->a, text), span, n);
 
-	struct quote q = open_quote(req, key);
+	struct quote q = {req, .runs = template_add_list(quoted, "runs")};
 	struct str rest = text;
 
 	for (int i = 0; i < n; i++) {
@@ -376,5 +366,5 @@ void passages_put_marks(struct ui_request *req, const char *key, enum text_form 
 	} else {
 		put_run(&q, "kept", rest, nullptr);
 	}
-	close_quote(&q);
+	put_summary(quoted, &q);
 }

@@ -18,16 +18,17 @@ enum text_form passages_form_of(const struct profile *);
  * `runs`, and is abridged to whole blocks. */
 
 /* Adds null if a text is absent, or if they are equal. */
-void passages_put_changes(struct ui_request *, const char *key, enum text_form, struct str before,
-			  struct str after);
+void passages_put_changes(struct ui_request *, struct template_data *out, const char *key,
+			  enum text_form, struct str before, struct str after);
 /* The same for a narrow column. A block of Markdown can be higher than the screen, so this quotes
  * only the words around each change. */
-void passages_put_brief_changes(struct ui_request *, const char *key, enum text_form,
-				struct str before, struct str after);
+void passages_put_brief_changes(struct ui_request *, struct template_data *out, const char *key,
+				enum text_form, struct str before, struct str after);
 /* @marks is an array of {at, length} in bytes, sorted by `at`. Without marks, an abridged text is
  * its beginning. */
-void passages_put_marks(struct ui_request *, const char *key, enum text_form, struct str text,
-			const struct json *marks, bool may_abridge);
+void passages_put_marks(struct ui_request *, struct template_data *out, const char *key,
+			enum text_form, struct str text, const struct json *marks,
+			bool may_abridge);
 
 /* An insertion, or the empty place of a deletion. */
 struct placed_change {

@@ -25,7 +25,6 @@ void request_put_profiles(struct ui_request *req, const char *chosen, const stru
 	struct profiles *profiles = request_profiles(req, nullptr, &error);
 	const struct profile *previous = nullptr;
 
-	json_open(&req->data, "profiles", '[');
 	for (int i = 0; profiles && profiles_at(profiles, i); i++) {
 		struct str name_and_arm = profiles_name_at(profiles, i), name;
 
@@ -34,19 +33,20 @@ void request_put_profiles(struct ui_request *req, const char *chosen, const stru
 
 		if (!profile || profile == previous)
 			continue;
-		json_open(&req->data, nullptr, '{');
-		json_put_str(&req->data, "name", name);
-		json_put_str(&req->data, "version",
-			     str_cut(arena_hex(req->a, profile->sha, SHA_BYTES), SHORT_SHA_DIGITS));
-		json_put_str(&req->data, "task", profile->task);
-		request_put_json(req, "mean_usd", json_get(costs, profile->name.p));
-		json_put_usd(&req->data, "limit_usd", profile->limits.max_cost_micro_usd);
-		json_put_bool(&req->data, "is_first", !previous);
-		json_put_bool(&req->data, "is_chosen",
-			      chosen ? str_is(name, chosen) : !profiles_at(profiles, 1));
-		json_close(&req->data, '}');
+
+		struct template_data *item = template_add_item(req->data, "profiles");
+
+		template_add_text(item, "name", name);
+		template_add_text(
+			item, "version",
+			str_cut(arena_hex(req->a, profile->sha, SHA_BYTES), SHORT_SHA_DIGITS));
+		template_add_text(item, "task", profile->task);
+		template_add_json(item, "mean_usd", json_get(costs, profile->name.p));
+		template_add_usd(item, "limit_usd", profile->limits.max_cost_micro_usd);
+		template_add_bool(item, "is_first", !previous);
+		template_add_bool(item, "is_chosen",
+				  chosen ? str_is(name, chosen) : !profiles_at(profiles, 1));
 		previous = profile;
 	}
-	json_close(&req->data, ']');
 	profiles_free(profiles);
 }

@@ -185,29 +185,32 @@ struct proposal proposal_read(struct ui_request *req, const struct job_view *vie
 	return proposal_of_edit(req, view, value);
 }
 
-static void put_question(struct ui_request *req, const struct proposal *edit)
+static void put_question(struct ui_request *req, struct template_data *out,
+			 const struct proposal *edit)
 {
-	json_open(&req->data, "question", '{');
-	request_put(req, "confirm", confirmation_token(req, edit));
-	json_put_bool(&req->data, "is_confirmed", has_confirmation(req, edit));
-	json_put_int(&req->data, "n_added", edit->n_added);
-	json_put_bool(&req->data, "has_misplaced", edit->has_misplaced);
-	json_put_bool(&req->data, "has_unknown", edit->has_unknown);
-	json_put_strs(&req->data, "added", edit->added, edit->n_added);
-	json_close(&req->data, '}');
+	struct template_data *question = template_add_object(out, "question");
+	struct template_data *added = template_add_list(question, "added");
+
+	template_add_chars(question, "confirm", confirmation_token(req, edit));
+	template_add_bool(question, "is_confirmed", has_confirmation(req, edit));
+	template_add_int(question, "n_added", edit->n_added);
+	template_add_bool(question, "has_misplaced", edit->has_misplaced);
+	template_add_bool(question, "has_unknown", edit->has_unknown);
+	for (int i = 0; i < edit->n_added; i++)
+		template_add_text(added, nullptr, edit->added[i]);
 }
 
-static void put_unchanged(struct ui_request *req, const struct proposal *edit)
+static void put_unchanged(struct ui_request *req, struct template_data *out,
+			  const struct proposal *edit)
 {
 	struct buf numbers = BUF(PAGE_BYTES_MAX);
+	struct template_data *unchanged = template_add_object(out, "unchanged");
 
 	for (int i = 0; i < edit->unchanged.n; i++)
 		buf_printf(&numbers, "%s%d", numbers.n ? ", " : "", edit->unchanged.no[i]);
-	json_open(&req->data, "unchanged", '{');
-	request_put(req, "shown", unchanged_token(req, edit));
-	json_put_int(&req->data, "n", edit->unchanged.n);
-	json_put_str(&req->data, "numbers", arena_take(req->a, &numbers));
-	json_close(&req->data, '}');
+	template_add_chars(unchanged, "shown", unchanged_token(req, edit));
+	template_add_int(unchanged, "n", edit->unchanged.n);
+	template_add_text(unchanged, "numbers", arena_take(req->a, &numbers));
 }
 
 void proposal_put_verdict(struct ui_request *req, const struct job_view *view,
@@ -215,39 +218,37 @@ void proposal_put_verdict(struct ui_request *req, const struct job_view *view,
 {
 	const struct failed_check *failed = edit->checks.failed;
 	int n_own, n_failed = 0;
+	struct template_data *checked = template_add_object(req->data, "checked");
+	struct template_data *errors = template_add_list(checked, "errors");
 
 	output_own_checks(req->a, view->profile, &view->job, &n_own);
 	if (view->profile->schema)
 		job_view_put_form(req, view, edit->issues, &edit->text, edit->checks);
-	json_open(&req->data, "checked", '{');
-	json_put_bool(&req->data, "has_errors", edit->fatal_error || edit->checks.n > 0);
-	json_put_int(&req->data, "n_checks",
-		     view->profile->n_check + view->job.spec.n_check + n_own);
+	template_add_bool(checked, "has_errors", edit->fatal_error || edit->checks.n > 0);
+	template_add_int(checked, "n_checks",
+			 view->profile->n_check + view->job.spec.n_check + n_own);
 	if (!edit->fatal_error)
-		request_put(req, "override",
-			    proposal_override_token(req, edit->checks, edit->text.text));
-	json_put_bool(&req->data, "is_overridden", has_override(req, edit));
-	json_put_bool(&req->data, "has_tools", edit->has_tools);
-	request_put_json(req, "edit_findings", json_get(edit->rejected, "findings"));
-	json_put_bool(&req->data, "is_rejected", edit->is_rejected);
-	json_put_bool(&req->data, "overrides_findings", overrides_findings(req, edit));
+		template_add_chars(checked, "override",
+				   proposal_override_token(req, edit->checks, edit->text.text));
+	template_add_bool(checked, "is_overridden", has_override(req, edit));
+	template_add_bool(checked, "has_tools", edit->has_tools);
+	template_add_json(checked, "edit_findings", json_get(edit->rejected, "findings"));
+	template_add_bool(checked, "is_rejected", edit->is_rejected);
+	template_add_bool(checked, "overrides_findings", overrides_findings(req, edit));
 	if (!edit->fatal_error && edit->n_added > 0)
-		put_question(req, edit);
+		put_question(req, checked, edit);
 	if (edit->unchanged.n > 0)
-		put_unchanged(req, edit);
-	json_open(&req->data, "errors", '[');
+		put_unchanged(req, checked, edit);
 	for (int i = 0; i < edit->checks.n; i++) {
 		if (i && failed[i].check == failed[i - 1].check)
 			continue; /* the form has the schema's other violations */
-		request_put(req, nullptr,
-			    job_view_check_message(req, view, &edit->text, &failed[i]));
+		template_add_chars(errors, nullptr,
+				   job_view_check_message(req, view, &edit->text, &failed[i]));
 		n_failed++;
 	}
 	if (edit->fatal_error)
-		request_put(req, nullptr, edit->fatal_error);
-	json_close(&req->data, ']');
-	json_put_int(&req->data, "n_failed", n_failed);
-	json_close(&req->data, '}');
+		template_add_chars(errors, nullptr, edit->fatal_error);
+	template_add_int(checked, "n_failed", n_failed);
 }
 
 const char *proposal_refusal(struct ui_request *req, const struct proposal *p)

@@ -176,17 +176,16 @@ int64_t queue_waiting(struct ui_request *req)
 }
 
 /* @member points into @filter. An option counts the reviews that choosing it would show. */
-static void put_option(struct ui_request *req, struct filter *filter, const char **member,
-		       const char *value)
+static void put_option(struct ui_request *req, const char *list, struct filter *filter,
+		       const char **member, const char *value)
 {
 	const char *selected = *member;
+	struct template_data *option = template_add_item(req->data, list);
 
 	*member = value;
-	json_open(&req->data, nullptr, '{');
-	request_put(req, "value", value);
-	json_put_int(&req->data, "n", sum_counts(load_counts(req), *filter).n_open);
-	json_put_bool(&req->data, "is_chosen", str_is(str_c(selected), value));
-	json_close(&req->data, '}');
+	template_add_chars(option, "value", value);
+	template_add_int(option, "n", sum_counts(load_counts(req), *filter).n_open);
+	template_add_bool(option, "is_chosen", str_is(str_c(selected), value));
 	*member = selected;
 }
 
@@ -197,18 +196,16 @@ static void put_options(struct ui_request *req, const char *name, struct filter 
 	const struct json *options = json_get(load_counts(req), name);
 	bool is_missing = *member && !str_is(str_c(first), *member);
 
-	json_open(&req->data, name, '[');
 	if (first)
-		put_option(req, filter, member, first);
+		put_option(req, name, filter, member, first);
 	for (size_t i = 0; i < json_size(options); i++) {
 		const struct str value = member_str(json_item(options, i), "value");
 
-		put_option(req, filter, member, value.p);
+		put_option(req, name, filter, member, value.p);
 		is_missing = is_missing && !str_is(value, *member);
 	}
 	if (is_missing)
-		put_option(req, filter, member, *member);
-	json_close(&req->data, ']');
+		put_option(req, name, filter, member, *member);
 }
 
 bool queue_put_filter(struct ui_request *req)
@@ -224,8 +221,8 @@ bool queue_put_filter(struct ui_request *req)
 	put_options(req, "batches", &filter, &filter.batch, nullptr);
 	put_options(req, "reasons", &filter, &filter.reason,
 		    has_high_stakes ? NOT_HIGH_STAKES : nullptr);
-	json_put_int(&req->data, "n_filtered_out",
-		     queue_waiting(req) - sum_counts(load_counts(req), filter).n_open);
+	template_add_int(req->data, "n_filtered_out",
+			 queue_waiting(req) - sum_counts(load_counts(req), filter).n_open);
 	return filter.language || filter.batch || filter.reason || queue_waiting(req) > 0;
 }
 

@@ -103,9 +103,8 @@ const char *remark_tone(const struct remark *remark)
 }
 
 /* Offers to delete the sentences around a span, unless nothing would be left of the field. */
-static void put_deletion(struct layout *l, struct span span)
+static void put_deletion(struct layout *l, struct template_data *out, struct span span)
 {
-	struct json_out *out = &l->req->data;
 	int n_part;
 	const struct str *name = profile_parts(l->view->profile, &n_part);
 	const struct answer *text = &l->view->text;
@@ -117,41 +116,41 @@ static void put_deletion(struct layout *l, struct span span)
 		if (span_overlap(sentence, part).n != sentence.n || sentence.n == part.n ||
 		    (l->tree.root && l->tree.described[i].role != VALUE_PROSE))
 			continue;
-		json_open(out, "deletion", '{');
-		json_put_str(out, "field", l->tree.root ? text->field[i].name : name[i]);
-		json_put_str(out, "sentence", span_text(l->view->text.text, sentence));
-		json_put_int(out, "at", span.at);
-		json_put_int(out, "length", span.n);
-		json_close(out, '}');
+
+		struct template_data *deletion = template_add_object(out, "deletion");
+
+		template_add_text(deletion, "field", l->tree.root ? text->field[i].name : name[i]);
+		template_add_text(deletion, "sentence", span_text(l->view->text.text, sentence));
+		template_add_int(deletion, "at", span.at);
+		template_add_int(deletion, "length", span.n);
 		return;
 	}
 }
 
-static void put_link(struct layout *l, struct str text, int passage_no)
+static void put_link(struct template_data *out, struct str text, int passage_no)
 {
-	json_open(&l->req->data, nullptr, '{');
-	json_put_str(&l->req->data, "text", text);
-	json_put_int(&l->req->data, "passage_no", passage_no);
-	json_close(&l->req->data, '}');
+	struct template_data *link = template_add_item(out, "source_links");
+
+	template_add_text(link, "text", text);
+	template_add_int(link, "passage_no", passage_no);
 }
 
 /* Repeats the links of a flagged claim, because an editor has none. The claim may also rest on a
  * citation elsewhere in its paragraph, and the critic may name yet another source. */
-static void put_links(struct layout *l, const struct remark *remark)
+static void put_links(struct layout *l, struct template_data *out, const struct remark *remark)
 {
 	const struct job_spec *spec = &l->view->job.spec;
 	const struct str text = l->view->text.text, named = member_str(remark->issue, "source");
 	const int nearest = citations_choose(&l->citations, remark->span, ALL_SOURCES, REACH_LINE);
 	source_set linked = 0;
 
-	json_open(&l->req->data, "source_links", '[');
 	for (int i = 0, n = 0; i < l->citations.n && n < REMARK_LINKS_MAX; i++) {
 		const struct citation *citation = &l->citations.item[i];
 
 		if (!l->citation_passage[i] || !span_overlap(citation->sentence, remark->span).n)
 			continue;
 		/* The link keeps to the draft's pages during an edit, so it names them. */
-		put_link(l,
+		put_link(out,
 			 str_trim(arena_printf(l->req->a, "%.*s %.*s",
 					       STR_ARG(spec->sources[citation->source].id),
 					       STR_ARG(span_text(text, citation->pages)))),
@@ -162,7 +161,7 @@ static void put_links(struct layout *l, const struct remark *remark)
 	for (int i = 0; i < spec->n_source; i++)
 		if (!(linked >> i & 1) &&
 		    (i == nearest || spec->n_source == 1 || str_eq(named, spec->sources[i].id)))
-			put_link(l, spec->sources[i].id,
+			put_link(out, spec->sources[i].id,
 				 sources_find_claim(l->sources, i,
 						    anchor_sentence(text, remark->span)));
 	for (int i = 0, n = 0; i < l->figures.n && n < REMARK_LINKS_MAX; i++) {
@@ -170,15 +169,13 @@ static void put_links(struct layout *l, const struct remark *remark)
 
 		if (!l->figure_passage[i] || !span_overlap(figure, remark->span).n)
 			continue;
-		put_link(l, span_text(text, figure), l->figure_passage[i]);
+		put_link(out, span_text(text, figure), l->figure_passage[i]);
 		n++;
 	}
-	json_close(&l->req->data, ']');
 }
 
-static void put_remark(struct layout *l, const struct remark *remark)
+static void put_remark(struct layout *l, struct template_data *out, const struct remark *remark)
 {
-	struct json_out *out = &l->req->data;
 	const struct json_node *node = l->tree.root && remark->span.n
 					       ? json_node_at(l->tree.root, remark->span.at)
 					       : nullptr;
@@ -188,40 +185,38 @@ static void put_remark(struct layout *l, const struct remark *remark)
 		     : remark->span;
 	const struct str quote =
 		remark->quote.p ? remark->quote : span_text(l->view->text.text, quoted);
+	struct template_data *item = template_add_item(out, "remarks");
 
-	json_open(out, nullptr, '{');
-	json_put_int(out, "no", remark->no);
-	request_put(l->req, "key", remark->no < 10 ? format_count(l->req, remark->no) : nullptr);
-	request_put(l->req, "tone", remark_tone(remark));
-	json_put_bool(out, "is_serious", remark->is_serious);
-	json_put_bool(out, "is_flagged", node || quote.n);
+	template_add_int(item, "no", remark->no);
+	template_add_chars(item, "key",
+			   remark->no < 10 ? format_count(l->req, remark->no) : nullptr);
+	template_add_chars(item, "tone", remark_tone(remark));
+	template_add_bool(item, "is_serious", remark->is_serious);
+	template_add_bool(item, "is_flagged", node || quote.n);
 	if (node && node->parent)
-		json_put_str(out, "value_label", values_place(&l->tree, node));
-	json_put_str(out, "quote", str_cut(quote, QUOTE_BYTES_MAX));
-	request_put_json(l->req, "issue", remark->issue);
+		template_add_text(item, "value_label", values_place(&l->tree, node));
+	template_add_text(item, "quote", str_cut(quote, QUOTE_BYTES_MAX));
+	template_add_json(item, "issue", remark->issue);
 	if (remark->failed) {
-		json_put_str(out, "check", remark->failed->check->name);
-		request_put(
-			l->req, "message",
+		template_add_text(item, "check", remark->failed->check->name);
+		template_add_chars(
+			item, "message",
 			job_view_check_message(l->req, l->view, &l->view->text, remark->failed));
 	}
 	if (quote.n)
-		put_deletion(l, remark->span);
+		put_deletion(l, item, remark->span);
 	if (node && items_at(l->view, node).names)
-		json_put_str(out, "item_path", node->path);
+		template_add_text(item, "item_path", node->path);
 	else if (quote.n && l->view->job.spec.n_source)
-		put_links(l, remark);
-	json_close(out, '}');
+		put_links(l, item, remark);
 }
 
-void remarks_put(struct layout *l)
+void remarks_put(struct layout *l, struct template_data *out)
 {
-	json_open(&l->req->data, "remarks", '[');
 	for (int no = 1; no <= l->n_remark; no++)
 		for (int i = 0; i < l->n_remark; i++)
 			if (l->remark[i].no == no)
-				put_remark(l, &l->remark[i]);
-	json_close(&l->req->data, ']');
+				put_remark(l, out, &l->remark[i]);
 }
 
 /* ---- issues that an edit leaves ---- */

@@ -8,7 +8,7 @@
 
 struct writer {
 	struct rendering *r;
-	struct json_out *out;
+	struct template_data *nodes;  /* the list that is being filled */
 	struct markdown_piece *piece; /* with spans in r->text; the frame lies outside it */
 	int n_piece;
 	int *n_visible; /* for each offset in the field, the rendered bytes before it */
@@ -19,12 +19,12 @@ struct writer {
 static void put_tag(struct writer *w, const char *start_tag, const char *end_tag, const char *style,
 		    int first_number)
 {
-	json_open(w->out, nullptr, '{');
-	request_put(w->r->req, "start_tag", start_tag);
-	request_put(w->r->req, "end_tag", end_tag);
-	request_put(w->r->req, "style", style);
-	json_put_int(w->out, "first_number", first_number);
-	json_close(w->out, '}');
+	struct template_data *node = template_add_object(w->nodes, nullptr);
+
+	template_add_chars(node, "start_tag", start_tag);
+	template_add_chars(node, "end_tag", end_tag);
+	template_add_chars(node, "style", style);
+	template_add_int(node, "first_number", first_number);
 }
 
 /* The page has its own h1. */
@@ -41,20 +41,15 @@ static void put_element(struct writer *w, const struct markdown_piece *piece)
 
 static void put_fixed(struct writer *w, struct str text)
 {
-	if (!text.n)
-		return;
-	json_open(w->out, nullptr, '{');
-	json_put_str(w->out, "fixed_text", text);
-	json_close(w->out, '}');
+	if (text.n)
+		template_add_text(template_add_object(w->nodes, nullptr), "fixed_text", text);
 }
 
 static void put_written(struct writer *w, struct span span, struct str shown)
 {
-	json_open(w->out, nullptr, '{');
-	json_open(w->out, "inlines", '[');
-	w->r->put_runs(w->r->context, span, shown);
-	json_close(w->out, ']');
-	json_close(w->out, '}');
+	struct template_data *node = template_add_object(w->nodes, nullptr);
+
+	w->r->put_runs(w->r->context, template_add_list(node, "inlines"), span, shown);
 	w->done = span_end(span);
 }
 
@@ -168,15 +163,13 @@ static void put_pieces(struct writer *w, int from, int to)
 	}
 }
 
-static void put_template(struct writer *w, const char *key, int from, int to)
+static void put_template(struct writer *w, struct template_data *out, const char *key, int from,
+			 int to)
 {
 	if (from == to)
 		return;
-	json_open(w->out, key, '{');
-	json_open(w->out, "nodes", '[');
+	w->nodes = template_add_list(template_add_object(out, key), "nodes");
 	put_pieces(w, from, to);
-	json_close(w->out, ']');
-	json_close(w->out, '}');
 }
 
 /* A text without marks is abridged to its beginning. */
@@ -208,11 +201,11 @@ static struct span reach_of(const struct writer *w, int i, int to)
 			    end < to ? w->piece[end].span.at : span_end(w->r->field) + 1);
 }
 
-static void put_field(struct writer *w, int from, int to)
+static void put_field(struct writer *w, struct template_data *out, int from, int to)
 {
 	bool is_in_gap = false;
 
-	json_open(w->out, "nodes", '[');
+	w->nodes = template_add_list(out, "nodes");
 	for (int i = from, end; i < to; i = end) {
 		const bool is_shown = is_wanted(w->r, reach_of(w, i, to));
 
@@ -228,7 +221,6 @@ static void put_field(struct writer *w, int from, int to)
 		is_in_gap = !is_shown;
 	}
 	put_hidden_marks(w, span_end(w->r->field) + 1);
-	json_close(w->out, ']');
 }
 
 static void count_visible(struct writer *w)
@@ -247,13 +239,13 @@ static void count_visible(struct writer *w)
 		w->n_visible[i + 1] += w->n_visible[i];
 }
 
-bool rendering_put(struct rendering *r)
+bool rendering_put(struct template_data *out, struct rendering *r)
 {
 	struct arena *a = r->req->a;
 	const struct markdown_pieces parsed = markdown_walk(
 		a, arena_printf(a, "%.*s%.*s%.*s", STR_ARG(r->frame.before),
 				STR_ARG(span_text(r->text, r->field)), STR_ARG(r->frame.after)));
-	struct writer w = {.r = r, .out = &r->req->data, .n_piece = parsed.n, .done = r->field.at};
+	struct writer w = {.r = r, .n_piece = parsed.n, .done = r->field.at};
 	int from = 0, to;
 
 	if (!parsed.piece)
@@ -269,11 +261,12 @@ bool rendering_put(struct rendering *r)
 		from = block_end(&w, from);
 	for (to = from; to < w.n_piece && w.piece[to].span.at < span_end(r->field);)
 		to = block_end(&w, to);
-	json_open(w.out, "markdown", '{');
-	put_template(&w, "head", 0, from);
-	put_field(&w, from, to);
-	put_template(&w, "tail", to, w.n_piece);
-	json_close(w.out, '}');
+
+	struct template_data *markdown = template_add_object(out, "markdown");
+
+	put_template(&w, markdown, "head", 0, from);
+	put_field(&w, markdown, from, to);
+	put_template(&w, markdown, "tail", to, w.n_piece);
 	return true;
 }
 

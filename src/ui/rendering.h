@@ -18,16 +18,17 @@ struct rendering {
 	const struct span *mark;
 	int n_mark;
 	bool may_abridge; /* leave out the blocks without a mark */
-	/* Adds the runs of @span to the open array. @shown is absent if the source is to be shown,
+	/* Adds the runs of @span to a list. @shown is absent if the source is to be shown,
 	 * and otherwise is one run. The spans ascend, and may be empty. */
-	void (*put_runs)(void *context, struct span span, struct str shown);
+	void (*put_runs)(void *context, struct template_data *runs, struct span span,
+			 struct str shown);
 	void *context;
 	bool is_abridged; /* a result */
 };
 
 /* Adds `markdown`, with the `nodes` of the field, and those of the template's blocks in `head` and
  * `tail`. If the text cannot be rendered, it adds nothing and returns false. */
-bool rendering_put(struct rendering *);
+bool rendering_put(struct template_data *out, struct rendering *);
 
 /* Returns the rendered text of @span, with a line for each block or row, or else its source. *rest
  * begins as the walk of @source, and loses the pieces before @span, so spans must ascend. */

@@ -4,7 +4,6 @@
 #include "request.h"
 
 #include "access.h"
-#include "base/format/template.h"
 #include "base/os/log.h"
 #include "base/time/timestamp.h"
 #include "core/job/content.h"
@@ -17,6 +16,9 @@
 
 #include <ctype.h>
 #include <stdlib.h>
+
+/* A value takes about 100 bytes besides its text, and running out of memory would abort. */
+enum { PAGE_VALUES_MAX = 2500000 };
 
 struct document {
 	struct json *root;
@@ -189,21 +191,18 @@ const char *request_refusal(struct ui_request *req)
 
 static void begin_data(struct ui_request *req)
 {
-	buf_clear(req->data.buf);
-	req->data.comma = false;
-	json_open(&req->data, nullptr, '{');
+	req->room = (struct template_room){.n_bytes = PAGE_BYTES_MAX, .n_values = PAGE_VALUES_MAX};
+	req->data = template_data_new_bounded(req->a, &req->room);
 }
 
 void request_put(struct ui_request *req, const char *name, const char *text)
 {
-	json_put_str(&req->data, name, str_c(text));
+	template_add_chars(req->data, name, text);
 }
 
 void request_put_json(struct ui_request *req, const char *name, const struct json *value)
 {
-	json_put_raw(&req->data, name, str_c(value ? "" : "null"));
-	if (value)
-		json_print(value, req->data.buf);
+	template_add_json(req->data, name, value);
 }
 
 void request_put_form_id(struct ui_request *req)
@@ -237,7 +236,7 @@ void request_put_typed(struct ui_request *req)
 		    strcmp(field->name, "note") == 0)
 			buf_printf(&written, "%s%s", written.n ? "\n\n" : "", field->value);
 	}
-	json_put_str(&req->data, "kept_text", buf_view(&written));
+	template_add_text(req->data, "kept_text", buf_view(&written));
 	buf_release(&written);
 }
 
@@ -262,9 +261,9 @@ static const char *request_own_link(struct ui_request *req)
 	return *link ? link : "?";
 }
 
-static struct str format_for_page(void *req, const char *format, const struct json *value)
+static struct str format_for_page(void *req, const char *format, struct str text, bool is_number)
 {
-	return format_value(req, format, value);
+	return format_value(req, format, text, is_number);
 }
 
 static struct str translate_for_page(void *req, const char *english)
@@ -282,45 +281,21 @@ static struct str partial_for_page(void *context, const char *name)
 
 /* ---- responses ---- */
 
-/* Parsed data takes up to twenty times the memory of its text, and running out would abort. */
-static bool is_too_large_to_parse(const struct buf *data)
-{
-	enum { PARSED_BYTES_MAX = 500 << 20, OBJECT_BYTES = 800, VALUE_BYTES = 200 };
-	size_t n_bytes = 0;
-	bool is_in_string = false;
-
-	for (size_t i = 0; i < data->n; i++) {
-		const char c = data->p[i];
-
-		is_in_string ^= c == '"';
-		if (is_in_string)
-			i += c == '\\';
-		else if (c == '{' || c == ',')
-			n_bytes += c == '{' ? OBJECT_BYTES : VALUE_BYTES;
-	}
-	return data->full || n_bytes > PARSED_BYTES_MAX;
-}
-
 void request_fragment(struct ui_request *req, int status, const char *template)
 {
 	const struct renderer renderer = {.is_html = true,
 					  .context = req,
-					  .format = format_for_page,
+					  .format_text = format_for_page,
 					  .translate = translate_for_page,
 					  .partial = partial_for_page};
 	struct buf html = BUF(PAGE_BYTES_MAX);
 
 	request_put(req, "lang", language_names[req->language]);
-	json_close(&req->data, '}');
-	if (is_too_large_to_parse(req->data.buf)) {
-		request_fail_too_large(req, "the page has too much data");
+	if (req->room.is_exceeded) {
+		request_fail_too_large(req, "the page has too much data, or a NUL byte");
 		return;
 	}
-
-	const struct json *data = request_parse(req, buf_view(req->data.buf));
-
-	template_render(&renderer, arena_printf(req->a, "{{>%s}}\n", template),
-			template_data_of_json(req->a, data), &html);
+	template_render(&renderer, arena_printf(req->a, "{{>%s}}\n", template), req->data, &html);
 	if (html.full)
 		request_fail_too_large(req, "the page is too large");
 	req->exchange->status = status;
@@ -333,21 +308,20 @@ static void put_navigation(struct ui_request *req)
 	const struct page *current =
 		req->page && req->page->section ? req->page->section : req->page;
 
-	json_open(&req->data, "pages", '[');
 	for (int i = 0; ui_pages[i]; i++) {
 		const struct page *page = ui_pages[i];
 
 		if (!page->title || (page->route[0].access != FOR_EVERYONE && !req->is_operator))
 			continue;
-		json_open(&req->data, nullptr, '{');
-		request_put(req, "href", page->route[0].path);
-		request_put(req, "name", tr(req, page->title, nullptr));
-		json_put_int(&req->data, "waiting",
-			     page->count_waiting ? page->count_waiting(req) : 0);
-		json_put_bool(&req->data, "current", page == current);
-		json_close(&req->data, '}');
+
+		struct template_data *item = template_add_item(req->data, "pages");
+
+		template_add_chars(item, "href", page->route[0].path);
+		template_add_chars(item, "name", tr(req, page->title, nullptr));
+		template_add_int(item, "waiting",
+				 page->count_waiting ? page->count_waiting(req) : 0);
+		template_add_bool(item, "current", page == current);
 	}
-	json_close(&req->data, ']');
 }
 
 void request_page(struct ui_request *req, int status, const char *template, const char *title)
@@ -355,10 +329,10 @@ void request_page(struct ui_request *req, int status, const char *template, cons
 	request_put(req, "title", title);
 	request_put(req, "version", req->ui->version.p);
 	request_put(req, "user", req->reviewer);
-	json_put_bool(&req->data, "is_operator", req->is_operator);
-	json_put_bool(&req->data, "is_simulated",
-		      req->ui->setup.settings->simulator_url != nullptr);
-	json_put_bool(&req->data, "is_form_refused", status == HTTP_UNPROCESSABLE);
+	template_add_bool(req->data, "is_operator", req->is_operator);
+	template_add_bool(req->data, "is_simulated",
+			  req->ui->setup.settings->simulator_url != nullptr);
+	template_add_bool(req->data, "is_form_refused", status == HTTP_UNPROCESSABLE);
 	request_put(req, "token", access_token(req));
 	put_navigation(req);
 	request_fragment(req, status, template);
@@ -389,9 +363,8 @@ void request_redirect(struct ui_request *req, const char *location)
 void request_run(const struct ui *ui, struct http_exchange *x, const struct page *page,
 		 const struct route *route)
 {
-	struct buf data = BUF(PAGE_BYTES_MAX);
-	struct ui_request *req = &(struct ui_request){
-		.ui = ui, .exchange = x, .a = x->a, .page = page, .data.buf = &data};
+	struct ui_request *req =
+		&(struct ui_request){.ui = ui, .exchange = x, .a = x->a, .page = page};
 	struct err err;
 
 	req->reviewer = access_reviewer(&ui->setup, x);
@@ -423,5 +396,4 @@ void request_run(const struct ui *ui, struct http_exchange *x, const struct page
 		pool_release(pool, req->pg, req->failed);
 	for (struct document *document = req->documents; document; document = document->next)
 		json_free(document->root);
-	buf_release(&data);
 }

@@ -10,6 +10,7 @@
 #define UI_REQUEST_H
 
 #include "base/format/http_status.h"
+#include "base/format/template.h"
 #include "base/server/http_server.h"
 #include "core/job/job.h"
 #include "io/db/query.h"
@@ -41,13 +42,14 @@ struct ui_request {
 	struct http_exchange *exchange;
 	struct arena *a;
 	struct pg *pg;
-	const struct page *page; /* NULL: the path is unknown */
-	const char *reviewer;	 /* the user's name */
-	bool is_operator;	 /* `pg` has the operator's login */
-	enum language language;	 /* of the page */
-	const char *reads;	 /* the browser's languages as an SQL array; NULL means all */
-	struct json_out data;	 /* builds the JSON object that is passed to the template */
-	bool is_markdown;	 /* the format of the page's job */
+	const struct page *page;    /* NULL: the path is unknown */
+	const char *reviewer;	    /* the user's name */
+	bool is_operator;	    /* `pg` has the operator's login */
+	enum language language;	    /* of the page */
+	const char *reads;	    /* the browser's languages as an SQL array; NULL means all */
+	struct template_data *data; /* the root of what the template sees; it copies its values */
+	struct template_room room;  /* that is left for it */
+	bool is_markdown;	    /* the format of the page's job */
 	bool failed;
 	bool is_too_large;	     /* that is why it has failed */
 	struct document *documents;  /* the query results, which request.c frees */
@@ -91,9 +93,8 @@ struct context *request_context(struct ui_request *, const char *name);
  * failure goes to request_fail(). */
 const char *request_refusal(struct ui_request *);
 
-/* Adds a string to the template data. NULL becomes null. */
+/* These are short for template_add_chars() and template_add_json() on the root of the data. */
 void request_put(struct ui_request *, const char *name, const char *text);
-/* Adds a query's result to the template data. NULL becomes null. */
 void request_put_json(struct ui_request *, const char *name, const struct json *);
 /* Adds a new `decision_id`, which makes submitting the form idempotent. */
 void request_put_form_id(struct ui_request *);

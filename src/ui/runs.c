@@ -75,34 +75,33 @@ static bool is_copied(const struct draft_figure *figure)
 	return figure->source.p && !figure->has_failed && !str_is(figure->source, CONFIRMED_SOURCE);
 }
 
-static void put_figure(struct layout *l, const char *key, int i)
+static void put_figure(struct layout *l, struct template_data *out, const char *key, int i)
 {
-	struct json_out *out = &l->req->data;
 	const struct draft_figure *figure = &l->figures.figure[i];
 	const struct str place = is_copied(figure) ? source_of(l, i) : str_c(nullptr);
 	const struct str variable = without_prefix(place, "variables.");
 	const struct str source = without_prefix(place, "sources.");
+	struct template_data *item = template_add_object(out, key);
 
-	json_open(out, key, '{');
-	json_put_int(out, "row", first_figure(l, i) + 1);
-	json_put_str(out, "text", span_text(l->view->text.text, figure->span));
-	request_put(l->req, "origin", origin_of(l, i));
-	json_put_str(out, "formula", figure->formula);
-	json_put_str(out, "variable_label", job_view_variable_label(l->req, l->view, variable));
-	json_put_str(out, "source", source);
-	json_put_str(out, "place", variable.p || source.p ? str_c(nullptr) : place);
-	json_put_bool(out, "is_derived", !place.p);
-	request_put_json(l->req, "account", account_of(l, i));
-	json_close(out, '}');
+	template_add_int(item, "row", first_figure(l, i) + 1);
+	template_add_text(item, "text", span_text(l->view->text.text, figure->span));
+	template_add_chars(item, "origin", origin_of(l, i));
+	template_add_text(item, "formula", figure->formula);
+	template_add_text(item, "variable_label",
+			  job_view_variable_label(l->req, l->view, variable));
+	template_add_text(item, "source", source);
+	template_add_text(item, "place", variable.p || source.p ? str_c(nullptr) : place);
+	template_add_bool(item, "is_derived", !place.p);
+	template_add_json(item, "account", account_of(l, i));
 }
 
-void runs_put_figures(struct layout *l)
+void runs_put_figures(struct layout *l, struct template_data *out)
 {
-	json_open(&l->req->data, "figures", '[');
+	struct template_data *figures = template_add_list(out, "figures");
+
 	for (int i = 0; i < l->figures.n; i++)
 		if (!is_copied(&l->figures.figure[i]) && first_figure(l, i) == i)
-			put_figure(l, nullptr, i);
-	json_close(&l->req->data, ']');
+			put_figure(l, figures, nullptr, i);
 }
 
 /* ---- links to the job's data ---- */
@@ -146,49 +145,43 @@ static int64_t offset_in_editor(struct layout *l, int64_t at)
 }
 
 /* Adds what the editor selects for a flag: its source and its offset. */
-static void put_selection(struct layout *l, struct span flag)
+static void put_selection(struct layout *l, struct template_data *pin, struct span flag)
 {
 	const struct span span = span_overlap(flag, l->part);
 	const struct str text = l->view->text.text;
 
-	json_put_int(&l->req->data, "selection_at", offset_in_editor(l, span.at));
-	json_put_str(&l->req->data, "selection",
-		     str_cut(span_text(text, span), SELECTION_BYTES_MAX));
+	template_add_int(pin, "selection_at", offset_in_editor(l, span.at));
+	template_add_text(pin, "selection", str_cut(span_text(text, span), SELECTION_BYTES_MAX));
 }
 
-void runs_put_pins(struct layout *l, int64_t at)
+void runs_put_pins(struct layout *l, struct template_data *out, int64_t at)
 {
-	json_open(&l->req->data, "pins", '[');
 	for (; l->next_flag < l->n_flag && l->flag[l->next_flag].span.at <= at; l->next_flag++) {
 		const struct flag *flag = &l->flag[l->next_flag];
+		struct template_data *pin = template_add_item(out, "pins");
 
-		json_open(&l->req->data, nullptr, '{');
-		json_put_int(&l->req->data, "no", flag->remark->no);
-		json_put_bool(&l->req->data, "is_first", flag->span.at == flag->remark->span.at);
-		request_put(l->req, "tone", remark_tone(flag->remark));
+		template_add_int(pin, "no", flag->remark->no);
+		template_add_bool(pin, "is_first", flag->span.at == flag->remark->span.at);
+		template_add_chars(pin, "tone", remark_tone(flag->remark));
 		if (flag->span.at == flag->remark->span.at)
-			put_selection(l, flag->span);
-		json_close(&l->req->data, '}');
+			put_selection(l, pin, flag->span);
 	}
-	json_close(&l->req->data, ']');
 }
 
-void runs_put_omissions(struct layout *l, int64_t at)
+void runs_put_omissions(struct layout *l, struct template_data *runs, int64_t at)
 {
 	struct placed_changes *rest = &l->changes;
 
-	for (; rest->n && span_end(rest->change->span) <= at; rest->n--, rest->change++) {
-		if (!rest->change->deleted.p)
-			continue;
-		json_open(&l->req->data, nullptr, '{');
-		json_put_str(&l->req->data, "omitted", rest->change->deleted);
-		json_close(&l->req->data, '}');
-	}
+	for (; rest->n && span_end(rest->change->span) <= at; rest->n--, rest->change++)
+		if (rest->change->deleted.p)
+			template_add_text(template_add_object(runs, nullptr), "omitted",
+					  rest->change->deleted);
 }
 
 /* Adds the run that begins at @at, and returns its end: the next edge of a change, flag, citation
  * or figure. If there is a text to be @shown in place of the source, the run ends at @end. */
-static int64_t put_run(struct layout *l, int64_t at, int64_t end, struct str shown)
+static int64_t put_run(struct layout *l, struct template_data *runs, int64_t at, int64_t end,
+		       struct str shown)
 {
 	const struct draft_figure *figure = l->figures.figure;
 	const struct remark *worst = nullptr;
@@ -197,60 +190,59 @@ static int64_t put_run(struct layout *l, int64_t at, int64_t end, struct str sho
 
 	if (shown.p && end > at)
 		at = end - 1;
-	runs_put_omissions(l, at);
-	json_open(&l->req->data, nullptr, '{');
-	json_put_bool(&l->req->data, "is_added",
-		      l->changes.n && covers(l->changes.change->span, at, &end));
-	json_open(&l->req->data, "flagged_by", '[');
+	runs_put_omissions(l, runs, at);
+
+	struct template_data *run = template_add_object(runs, nullptr);
+	struct template_data *flagged_by = template_add_list(run, "flagged_by");
+
+	template_add_bool(run, "is_added",
+			  l->changes.n && covers(l->changes.change->span, at, &end));
 	for (const struct flag *flag = l->flag; flag < l->flag + l->n_flag; flag++) {
 		if (!covers(flag->span, at, &end))
 			continue;
-		json_put_int(&l->req->data, nullptr, flag->remark->no);
+		template_add_int(flagged_by, nullptr, flag->remark->no);
 		if (!worst || flag->remark->is_serious)
 			worst = flag->remark;
 	}
-	json_close(&l->req->data, ']');
 	while (l->next_citation < l->citations.n && span_end(citation[l->next_citation].span) <= at)
 		l->next_citation++;
 	if (l->next_citation < l->citations.n &&
 	    covers(citation[l->next_citation].span, at, &end)) {
 		passage_no = l->citation_passage[l->next_citation];
 		if (!passage_no)
-			json_put_int(&l->req->data, "lookup_cursor", end - l->part.at);
+			template_add_int(run, "lookup_cursor", end - l->part.at);
 	}
 	while (l->next_figure < l->figures.n && span_end(figure[l->next_figure].span) <= at)
 		l->next_figure++;
 	if (!passage_no && l->next_figure < l->figures.n &&
 	    (!worst || l->figure_passage[l->next_figure]) &&
 	    covers(figure[l->next_figure].span, at, &end)) {
-		put_figure(l, "figure", l->next_figure);
+		put_figure(l, run, "figure", l->next_figure);
 		passage_no = l->figure_passage[l->next_figure];
 	} else {
-		json_put_null(&l->req->data, "figure");
+		template_add_json(run, "figure", nullptr);
 	}
-	json_put_int(&l->req->data, "passage_no", passage_no);
-	runs_put_pins(l, at);
-	request_put(l->req, "tone", worst ? remark_tone(worst) : nullptr);
-	json_put_str(&l->req->data, "run",
-		     shown.p ? shown : span_text(l->view->text.text, span_between(at, end)));
-	json_close(&l->req->data, '}');
+	template_add_int(run, "passage_no", passage_no);
+	runs_put_pins(l, run, at);
+	template_add_chars(run, "tone", worst ? remark_tone(worst) : nullptr);
+	template_add_text(run, "run",
+			  shown.p ? shown : span_text(l->view->text.text, span_between(at, end)));
 	return end;
 }
 
-static void put_runs_of(void *layout, struct span span, struct str shown)
+static void put_runs_of(void *layout, struct template_data *runs, struct span span,
+			struct str shown)
 {
 	if (shown.p)
-		put_run(layout, span.at, span_end(span), shown);
+		put_run(layout, runs, span.at, span_end(span), shown);
 	for (int64_t at = span.at; !shown.p && at < span_end(span);)
-		at = put_run(layout, at, span_end(span), shown);
-	runs_put_omissions(layout, span_end(span));
+		at = put_run(layout, runs, at, span_end(span), shown);
+	runs_put_omissions(layout, runs, span_end(span));
 }
 
-void runs_put(struct layout *l, struct span span)
+void runs_put(struct layout *l, struct template_data *out, struct span span)
 {
-	json_open(&l->req->data, "runs", '[');
-	put_runs_of(l, span, str_c(nullptr));
-	json_close(&l->req->data, ']');
+	put_runs_of(l, template_add_list(out, "runs"), span, str_c(nullptr));
 }
 
 static void quote_markdown(struct layout *l)
@@ -274,7 +266,7 @@ static int by_place(const void *left, const void *right)
 	return (int)(x->at != y->at ? x->at - y->at : x->n - y->n);
 }
 
-bool runs_put_markdown(struct layout *l, struct frame frame)
+bool runs_put_markdown(struct layout *l, struct template_data *out, struct frame frame)
 {
 	const int n_mark = l->n_flag + l->changes.n;
 	struct span *mark = arena_array(l->req->a, struct span, n_mark);
@@ -286,14 +278,14 @@ bool runs_put_markdown(struct layout *l, struct frame frame)
 	qsort(mark, (size_t)n_mark, sizeof(*mark), by_place);
 	if (l->n_flag)
 		quote_markdown(l);
-	return rendering_put(&(struct rendering){.req = l->req,
-						 .text = l->view->text.text,
-						 .field = l->part,
-						 .frame = frame,
-						 .mark = mark,
-						 .n_mark = n_mark,
-						 .put_runs = put_runs_of,
-						 .context = l});
+	return rendering_put(out, &(struct rendering){.req = l->req,
+						      .text = l->view->text.text,
+						      .field = l->part,
+						      .frame = frame,
+						      .mark = mark,
+						      .n_mark = n_mark,
+						      .put_runs = put_runs_of,
+						      .context = l});
 }
 
 static bool is_heading(struct str line)
@@ -335,40 +327,36 @@ static const char *style_of(struct str paragraph)
 	return is_heading(paragraph) ? "heading" : nullptr;
 }
 
-static void put_paragraphs(struct layout *l, struct span part)
+static void put_paragraphs(struct layout *l, struct template_data *out, struct span part)
 {
 	struct str rest = span_text(l->view->text.text, part), paragraph;
 
-	json_open(&l->req->data, "paragraphs", '[');
 	while (take_paragraph(&rest, &paragraph)) {
-		json_open(&l->req->data, nullptr, '{');
-		request_put(l->req, "style", style_of(paragraph));
-		runs_put(l, span_of(l->view->text.text, paragraph));
-		json_close(&l->req->data, '}');
+		struct template_data *item = template_add_item(out, "paragraphs");
+
+		template_add_chars(item, "style", style_of(paragraph));
+		runs_put(l, item, span_of(l->view->text.text, paragraph));
 	}
-	if (l->changes.n) { /* the field is empty, or an omission follows its last paragraph */
-		json_open(&l->req->data, nullptr, '{');
-		runs_put(l, (struct span){.at = span_end(part)});
-		json_close(&l->req->data, '}');
-	}
-	json_close(&l->req->data, ']');
+	if (l->changes.n) /* the field is empty, or an omission follows its last paragraph */
+		runs_put(l, template_add_item(out, "paragraphs"),
+			 (struct span){.at = span_end(part)});
 }
 
-static void put_template(struct json_out *out, const char *key, struct str text)
+static void put_template(struct template_data *out, const char *key, struct str text)
 {
 	struct str paragraph;
 
 	if (!str_trim(text).n) {
-		json_put_null(out, key);
+		template_add_json(out, key, nullptr);
 		return;
 	}
-	json_open(out, key, '{');
-	json_put_str(out, "inline", text);
-	json_open(out, "paragraphs", '[');
+
+	struct template_data *template = template_add_object(out, key);
+	struct template_data *paragraphs = template_add_list(template, "paragraphs");
+
+	template_add_text(template, "inline", text);
 	while (take_paragraph(&text, &paragraph))
-		json_put_str(out, nullptr, str_trim(paragraph));
-	json_close(out, ']');
-	json_close(out, '}');
+		template_add_text(paragraphs, nullptr, str_trim(paragraph));
 }
 
 /* Estimates the editor's height, for browsers that cannot size it to its content. */
@@ -389,10 +377,9 @@ void runs_begin_part(struct layout *l, int i)
 	l->changes = l->departures.part ? l->departures.part[i] : (struct placed_changes){.n = 0};
 }
 
-bool runs_put_part(struct layout *l, int i, const struct answer *typed)
+bool runs_put_part(struct layout *l, struct template_data *parts, int i, const struct answer *typed)
 {
 	static const char *const bodies[] = {"body", "text", nullptr};
-	struct json_out *out = &l->req->data;
 	const struct job_view *view = l->view;
 	int n_part;
 	const struct str name = profile_parts(view->profile, &n_part)[i];
@@ -407,44 +394,41 @@ bool runs_put_part(struct layout *l, int i, const struct answer *typed)
 						str_has_any(value, "#&*<[\\_`~"));
 	const bool is_line =
 		(job_view_is_subject(name) || is_short) && !str_has(value, "\n") && !has_markup;
+	struct template_data *part = template_add_object(parts, nullptr);
 
 	runs_begin_part(l, i);
-	json_open(out, nullptr, '{');
-	json_put_str(out, "field", name);
-	request_put(l->req, "label", job_view_label(l->req, view, name));
-	json_put_bool(out, "is_line", is_line);
-	json_put_bool(out, "is_fixed", false);
-	json_put_bool(out, "is_body", is_body);
-	put_template(out, "before", frame.before);
-	put_template(out, "after", frame.after);
-	json_put_str(out, "value", value);
-	json_put_int(out, "rows", count_rows(value));
+	template_add_text(part, "field", name);
+	template_add_chars(part, "label", job_view_label(l->req, view, name));
+	template_add_bool(part, "is_line", is_line);
+	template_add_bool(part, "is_fixed", false);
+	template_add_bool(part, "is_body", is_body);
+	put_template(part, "before", frame.before);
+	put_template(part, "after", frame.after);
+	template_add_text(part, "value", value);
+	template_add_int(part, "rows", count_rows(value));
 	if (is_line)
-		runs_put(l, span);
-	else if (!is_markdown || !runs_put_markdown(l, frame))
-		put_paragraphs(l, span);
-	json_close(out, '}');
+		runs_put(l, part, span);
+	else if (!is_markdown || !runs_put_markdown(l, part, frame))
+		put_paragraphs(l, part, span);
 	return is_line;
 }
 
-bool runs_put_fixed_part(struct layout *l, struct str name)
+bool runs_put_fixed_part(struct layout *l, struct template_data *parts, struct str name)
 {
-	struct json_out *out = &l->req->data;
 	const struct frame frame = output_frame(l->req->a, l->view->profile, &l->view->job, name);
 	const bool is_line = job_view_is_subject(name) && !str_has(frame.after, "\n");
+	struct template_data *part = template_add_object(parts, nullptr);
 
-	json_open(out, nullptr, '{');
-	request_put(l->req, "label", job_view_label(l->req, l->view, name));
-	json_put_bool(out, "is_fixed", true);
-	json_put_bool(out, "is_line", is_line);
-	put_template(out, "before", frame.before);
-	put_template(out, "after", frame.after);
+	template_add_chars(part, "label", job_view_label(l->req, l->view, name));
+	template_add_bool(part, "is_fixed", true);
+	template_add_bool(part, "is_line", is_line);
+	put_template(part, "before", frame.before);
+	put_template(part, "after", frame.after);
 	if (!is_line && profile_is_markdown(l->view->profile, name)) /* it is all in the tail */
-		rendering_put(&(struct rendering){.req = l->req,
-						  .text = STR(""),
-						  .frame = frame,
-						  .put_runs = put_runs_of,
-						  .context = l});
-	json_close(out, '}');
+		rendering_put(part, &(struct rendering){.req = l->req,
+							.text = STR(""),
+							.frame = frame,
+							.put_runs = put_runs_of,
+							.context = l});
 	return is_line;
 }

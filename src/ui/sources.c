@@ -567,97 +567,89 @@ static bool is_in_excerpt(const struct panel *panel, int64_t at, int64_t *end)
 
 /* Adds the first run from @from on, and returns its end: the next edge of a passage, an excerpt or
  * a page. */
-static int64_t put_run(struct sources *s, struct panel *panel, int64_t from)
+static int64_t put_run(struct sources *s, struct template_data *out, struct panel *panel,
+		       int64_t from)
 {
-	struct json_out *out = &s->req->data;
 	const struct span shown = next_shown(panel, from);
 	const int64_t at = shown.at;
 	int64_t end = span_end(shown);
 	const bool is_in_source = panel->marks.source && at >= panel->source_at && shown.n > 0;
 	const bool is_unseen = is_in_source && s->spec->excerpts && !is_in_excerpt(panel, at, &end);
+	struct template_data *item = template_add_item(out, "runs");
+	struct template_data *within = template_add_list(item, "within");
 
-	json_open(out, nullptr, '{');
-	json_put_str(out, "gap_link",
-		     at == from ? str_c(nullptr)
-				: arena_printf(s->req->a, "/source?job=%s&no=%d&at=%lld", s->job_no,
-					       (int)(panel - s->panel) + 1,
-					       (long long)MAX(from - panel->source_at, 0)));
-	json_put_int(out, "page_no",
-		     is_in_source ? page_mark_at(&panel->marks, at - panel->source_at) : 0);
-	json_open(out, "starts", '[');
+	template_add_text(item, "gap_link",
+			  at == from ? str_c(nullptr)
+				     : arena_printf(s->req->a, "/source?job=%s&no=%d&at=%lld",
+						    s->job_no, (int)(panel - s->panel) + 1,
+						    (long long)MAX(from - panel->source_at, 0)));
+	template_add_int(item, "page_no",
+			 is_in_source ? page_mark_at(&panel->marks, at - panel->source_at) : 0);
 	for (const struct passage *p = panel->passages; p; p = p->next) {
 		if (p->span.at != at)
 			continue;
-		json_open(out, nullptr, '{');
-		json_put_int(out, "no", p->no);
-		json_put_str(out, "quote", p->quote);
-		request_put(s->req, "match", match_names[p->match]);
-		json_close(out, '}');
+
+		struct template_data *start = template_add_item(item, "starts");
+
+		template_add_int(start, "no", p->no);
+		template_add_text(start, "quote", p->quote);
+		template_add_chars(start, "match", match_names[p->match]);
 	}
-	json_close(out, ']');
-	json_open(out, "within", '[');
 	for (const struct passage *p = panel->passages; p; p = p->next) {
 		if (p->span.at > at) {
 			end = MIN(end, p->span.at);
 		} else if (span_end(p->span) > at) {
 			end = MIN(end, span_end(p->span));
 			if (p->match != MATCH_ABSENT)
-				json_put_int(out, nullptr, p->no);
+				template_add_int(within, nullptr, p->no);
 		}
 	}
-	json_close(out, ']');
-	json_put_bool(out, "is_title", at < panel->title_end);
+	template_add_bool(item, "is_title", at < panel->title_end);
 
 	const struct str run = span_text(panel->whole, span_between(at, end));
 	const int64_t form_feed = str_find(run, STR_OF("\f"), 0);
 
-	json_put_bool(out, "is_unseen", is_unseen && str_trim(run).n);
-	json_put_str(out, "run", form_feed < 0 ? run : str_sub(run, 0, (size_t)form_feed));
-	json_close(out, '}');
+	template_add_bool(item, "is_unseen", is_unseen && str_trim(run).n);
+	template_add_text(item, "run", form_feed < 0 ? run : str_sub(run, 0, (size_t)form_feed));
 	return form_feed < 0 ? end : at + form_feed + 1;
 }
 
-static void put_notes(struct sources *s, const struct panel *panel)
+static void put_notes(struct template_data *out, const struct panel *panel)
 {
-	json_open(&s->req->data, "faults", '[');
 	for (const struct passage *p = panel->passages; p; p = p->next) {
 		if (!p->note)
 			continue;
-		json_open(&s->req->data, nullptr, '{');
-		json_put_int(&s->req->data, "no", p->no);
-		request_put(s->req, "fault", p->note);
-		json_close(&s->req->data, '}');
+
+		struct template_data *fault = template_add_item(out, "faults");
+
+		template_add_int(fault, "no", p->no);
+		template_add_chars(fault, "fault", p->note);
 	}
-	json_close(&s->req->data, ']');
 }
 
-int sources_put(struct sources *s)
+int sources_put(struct sources *s, struct template_data *out)
 {
-	struct json_out *out = &s->req->data;
-
-	json_put_bool(out, "has_sources", s->spec->n_source > 0);
-	json_open(out, "panels", '[');
+	template_add_bool(out, "has_sources", s->spec->n_source > 0);
 	for (struct panel *panel = s->panel; panel <= s->blank + s->spec->n_source; panel++) {
 		int64_t at = 0;
 
 		if (!panel->passages)
 			continue;
-		json_open(out, nullptr, '{');
-		json_put_int(out, "no", panel - s->panel + 1);
-		json_put_str(out, "name", panel->name);
-		json_put_str(out, "id", panel->id);
-		json_put_str(out, "title", str_sub(panel->whole, 0, (size_t)panel->title_end));
-		json_put_bool(out, "has_unseen", panel->marks.source && s->spec->excerpts);
-		json_put_int(out, "blank_no",
-			     panel >= s->blank && panel->id.p ? panel - s->blank + 1 : 0);
-		put_notes(s, panel);
-		json_open(out, "runs", '[');
+
+		struct template_data *item = template_add_item(out, "panels");
+
+		template_add_int(item, "no", panel - s->panel + 1);
+		template_add_text(item, "name", panel->name);
+		template_add_text(item, "id", panel->id);
+		template_add_text(item, "title",
+				  str_sub(panel->whole, 0, (size_t)panel->title_end));
+		template_add_bool(item, "has_unseen", panel->marks.source && s->spec->excerpts);
+		template_add_int(item, "blank_no",
+				 panel >= s->blank && panel->id.p ? panel - s->blank + 1 : 0);
+		put_notes(item, panel);
 		do
-			at = put_run(s, panel, at);
+			at = put_run(s, item, panel, at);
 		while (at < (int64_t)panel->whole.n);
-		json_close(out, ']');
-		json_close(out, '}');
 	}
-	json_close(out, ']');
 	return s->n_passage;
 }

@@ -35,6 +35,6 @@ void sources_find_quotes(struct sources *, const struct json *findings);
 
 /* Adds the data of source_panels.html: each text in which a passage was found. Returns the
  * number of passages. */
-int sources_put(struct sources *);
+int sources_put(struct sources *, struct template_data *out);
 
 #endif

@@ -150,19 +150,18 @@ const struct json_node *values_counterpart(const struct json_node *node,
 
 /* ---- notes ---- */
 
-void values_put_notes(struct ui_request *req, struct notes notes, const struct json_node *first,
+void values_put_notes(struct template_data *out, struct notes notes, const struct json_node *first,
 		      int n_node)
 {
-	json_open(&req->data, "notes", '[');
 	for (const struct note *note = notes.note; note < notes.note + notes.n; note++) {
 		if (note->node < first || note->node >= first + n_node)
 			continue;
-		json_open(&req->data, nullptr, '{');
-		json_put_int(&req->data, "no", note->no);
-		request_put(req, "tone", note->tone);
-		json_put_str(&req->data, "message", note->message);
-		request_put_json(req, "issue", note->issue);
-		json_close(&req->data, '}');
+
+		struct template_data *item = template_add_item(out, "notes");
+
+		template_add_int(item, "no", note->no);
+		template_add_chars(item, "tone", note->tone);
+		template_add_text(item, "message", note->message);
+		template_add_json(item, "issue", note->issue);
 	}
-	json_close(&req->data, ']');
 }

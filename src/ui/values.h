@@ -55,6 +55,7 @@ struct notes {
 };
 
 /* Adds `notes`, the data of notes.html, for @n_node nodes from @first on. */
-void values_put_notes(struct ui_request *, struct notes, const struct json_node *first, int n_node);
+void values_put_notes(struct template_data *out, struct notes, const struct json_node *first,
+		      int n_node);
 
 #endif

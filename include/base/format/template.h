@@ -33,13 +33,34 @@ struct template_data;
 struct template_data *template_data_new(struct arena *);
 const struct template_data *template_data_of_json(struct arena *, const struct json *);
 
+/* What a bounded tree may still take. */
+struct template_room {
+	size_t n_bytes, n_values;
+	bool is_exceeded; /* or a string had a NUL byte; the tree must then not be rendered */
+};
+
+/* Returns the root of a tree for untrusted data, which uses up @room. It borrows only the names
+ * that its caller passes. In its copies of strings, each byte of invalid UTF-8 becomes U+FFFD. */
+struct template_data *template_data_new_bounded(struct arena *, struct template_room *room);
+
 /* These append a member to an object or, if @name is NULL, an item to a list. */
 struct template_data *template_add_object(struct template_data *, const char *name);
 struct template_data *template_add_list(struct template_data *, const char *name);
+/* Appends an object to the member @list, and adds that list if it is missing. Use
+ * template_add_list() first if an empty list must hide a value of an enclosing scope. */
+struct template_data *template_add_item(struct template_data *, const char *list);
 /* The absent string is null. Any other is true, even if it is empty. */
 void template_add_str(struct template_data *, const char *name, struct str);
+/* For these two, the empty string is false, as it is in JSON data. */
+void template_add_text(struct template_data *, const char *name, struct str);
+void template_add_chars(struct template_data *, const char *name, const char *);
 void template_add_int(struct template_data *, const char *name, int64_t);
+void template_add_usd(struct template_data *, const char *name, int64_t micro_usd);
 void template_add_bool(struct template_data *, const char *name, bool);
+void template_add_json(struct template_data *, const char *name, const struct json *or_null);
+/* Appends the members of @object, except those named in @left_out, a NULL-terminated list. */
+void template_add_members(struct template_data *, const struct json *object,
+			  const char *const *left_out);
 
 /* ---- rendering ---- */
 
@@ -48,8 +69,11 @@ void template_add_bool(struct template_data *, const char *name, bool);
 struct renderer {
 	bool is_html; /* every value and translation is escaped */
 	void *context;
-	/* @value is NULL unless the data was made from JSON. */
+	/* Set one of these two. The first needs data from template_data_of_json(). The second gets
+	 * the text that {{name}} would show. */
 	struct str (*format)(void *context, const char *format, const struct json *value);
+	struct str (*format_text)(void *context, const char *format, struct str text,
+				  bool is_number);
 	struct str (*translate)(void *context, const char *english);
 	struct str (*partial)(void *context, const char *name);
 	/* If set, it writes each {{name}} in place of the data. If it writes nothing for a tag that

@@ -69,19 +69,17 @@ static void put_next(struct ui_request *req, const char *name, const struct json
 	request_put_json(req, "undrawn", undrawn);
 	if (is_held && (!check || str_is(member_str(check, "state"), "outdated")))
 		request_put_json(req, "start", request_query(req, SQL(ui_batch_targets), name));
-	json_put_int(&req->data, "n_changed", n_changed);
+	template_add_int(req->data, "n_changed", n_changed);
 }
 
 static void put_texts(struct ui_request *req, const struct json *texts)
 {
-	json_open(&req->data, "texts", '[');
 	for (size_t i = 0; i < json_size(texts); i++) {
-		json_open(&req->data, nullptr, '{');
-		json_put_members(&req->data, json_item(texts, i), (const char *const[]){nullptr});
-		job_view_put_heading(req, json_item(texts, i));
-		json_close(&req->data, '}');
+		struct template_data *item = template_add_item(req->data, "texts");
+
+		template_add_members(item, json_item(texts, i), (const char *const[]){nullptr});
+		job_view_put_heading(req, item, json_item(texts, i));
 	}
-	json_close(&req->data, ']');
 }
 
 static void put_outcomes(struct ui_request *req, const char *name, const struct json *batch)
@@ -97,10 +95,10 @@ static void put_outcomes(struct ui_request *req, const char *name, const struct 
 	const int64_t n_released = member_int(outcomes, "n_released");
 	const bool is_held = str_is(member_str(batch, "hold"), "held");
 
-	json_put_int(&req->data, "n_released", n_released);
-	json_put_int(&req->data, "n_stopped", member_int(outcomes, "n_stopped_emails"));
-	json_put_bool(&req->data, "has_downloads",
-		      n_released > 0 || (member_int(batch, "n_finished") > 0 && !is_held));
+	template_add_int(req->data, "n_released", n_released);
+	template_add_int(req->data, "n_stopped", member_int(outcomes, "n_stopped_emails"));
+	template_add_bool(req->data, "has_downloads",
+			  n_released > 0 || (member_int(batch, "n_finished") > 0 && !is_held));
 	request_put_json(req, "outcomes", request_query(req, SQL(ui_batch_outcomes), name, json));
 	request_put_json(req, "issues", request_query(req, SQL(ui_batch_issues), json));
 	request_put_json(req, "review_causes",
@@ -115,10 +113,10 @@ static void put_batch(struct ui_request *req, const char *name, const struct jso
 	put_next(req, name, batch);
 	put_texts(req, request_query(req, SQL(ui_batch_texts), name));
 	request_put_profiles(req, member_str(batch, "profile").p, nullptr);
-	json_put_bool(&req->data, "has_outputs",
-		      request_query(req, SQL(rerun_source_of_batch), name));
+	template_add_bool(req->data, "has_outputs",
+			  request_query(req, SQL(rerun_source_of_batch), name));
 	request_put(req, "takes_no_file", new_batch_refusal(req, name, batch));
-	json_put_bool(&req->data, "is_of_topic", new_batch_refusal(req, name, nullptr));
+	template_add_bool(req->data, "is_of_topic", new_batch_refusal(req, name, nullptr));
 	new_batch_put_corrections(req, name);
 	new_batch_put_result(req, name);
 }
@@ -129,29 +127,23 @@ static void put_pairs(struct ui_request *req, const struct json *list)
 	const struct json *pairs = json_get(list, "pairs");
 
 	request_put_json(req, "list", list);
-	json_open(&req->data, "quoted_pairs", '[');
 	for (size_t i = 0; i < json_size(pairs); i++) {
 		const struct json *sides = json_get(json_item(pairs, i), "sides");
+		struct template_data *pair = template_add_item(req->data, "quoted_pairs");
 
-		json_open(&req->data, nullptr, '{');
-		request_put_json(req, "pair", json_item(pairs, i));
-		json_open(&req->data, "quoted_sides", '[');
+		template_add_json(pair, "pair", json_item(pairs, i));
 		for (size_t k = 0; k < json_size(sides); k++) {
 			const struct json *side = json_item(sides, k);
+			struct template_data *item = template_add_item(pair, "quoted_sides");
 
-			json_open(&req->data, nullptr, '{');
-			request_put_json(req, "result", side);
-			json_put_str(&req->data, "text_lang", member_str(side, "language"));
+			template_add_json(item, "result", side);
+			template_add_text(item, "text_lang", member_str(side, "language"));
 			if (member_str(side, "body").n)
-				passages_put_marks(req, "draft", job_view_format_of(side),
+				passages_put_marks(req, item, "draft", job_view_format_of(side),
 						   member_str(side, "body"),
 						   json_get(side, "marks"), false);
-			json_close(&req->data, '}');
 		}
-		json_close(&req->data, ']');
-		json_close(&req->data, '}');
 	}
-	json_close(&req->data, ']');
 }
 
 static void put_comparison(struct ui_request *req, const char *name)
@@ -306,9 +298,9 @@ static bool show_release(struct ui_request *req, int status, const char *refusal
 	request_put_json(req, "this", batch);
 	request_put_json(req, "check", request_query(req, SQL(ui_batch_spot_check), name, nullptr));
 	request_put_json(req, "ages", preview.ages);
-	json_put_bool(&req->data, "are_alike",
-		      member_int(preview.ages, "oldest_days") ==
-			      member_int(preview.ages, "newest_days"));
+	template_add_bool(req->data, "are_alike",
+			  member_int(preview.ages, "oldest_days") ==
+				  member_int(preview.ages, "newest_days"));
 	request_put_json(req, "past", preview.past_dates);
 	request_put_json(req, "outlook", preview.outlook);
 	request_page(req, status, "release", tr(req, "Release the batch", nullptr));

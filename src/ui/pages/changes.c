@@ -21,18 +21,15 @@ static void changes_get(struct ui_request *req)
 	}
 	request_put(req, "from", from);
 	request_put_json(req, "list", list);
-	json_open(&req->data, "changed", '[');
 	for (size_t i = 0; i < json_size(jobs); i++) {
 		const struct json *job = json_item(jobs, i);
+		struct template_data *item = template_add_item(req->data, "changed");
 
-		json_open(&req->data, nullptr, '{');
-		request_put_json(req, "job", job);
-		json_put_str(&req->data, "text_lang", member_str(job, "language"));
-		passages_put_changes(req, "changes", job_view_format_of(job),
+		template_add_json(item, "job", job);
+		template_add_text(item, "text_lang", member_str(job, "language"));
+		passages_put_changes(req, item, "changes", job_view_format_of(job),
 				     member_str(job, "before"), member_str(job, "after"));
-		json_close(&req->data, '}');
 	}
-	json_close(&req->data, ']');
 	request_page(req, HTTP_OK, "changes", tr(req, "Changed drafts", nullptr));
 }
 

@@ -73,10 +73,10 @@ static bool compose(struct ui_request *req, struct job_view *view, struct email 
 static void put_addresses(struct ui_request *req, const char *name, const struct str *address,
 			  int n)
 {
-	json_open(&req->data, name, '[');
+	struct template_data *list = template_add_list(req->data, name);
+
 	for (int i = 0; i < n; i++)
-		json_put_str(&req->data, nullptr, address[i]);
-	json_close(&req->data, ']');
+		template_add_text(list, nullptr, address[i]);
 }
 
 /* Returns the field `back` if it is a page that links to a preview, so never another site. */
@@ -98,16 +98,16 @@ static void show(struct ui_request *req, int status, const struct job_view *view
 	if (req->is_operator) /* reviewers cannot read states */
 		request_put_json(req, "ended",
 				 request_query(req, SQL(ui_email_ended), view->job_no));
-	json_put_str(&req->data, "job_id", view->job.id);
+	template_add_text(req->data, "job_id", view->job.id);
 	request_put(req, "back", back_link(req));
-	json_put_str(&req->data, "from_name", email->from_name);
-	json_put_str(&req->data, "from_address", email->from_address);
+	template_add_text(req->data, "from_name", email->from_name);
+	template_add_text(req->data, "from_address", email->from_address);
 	put_addresses(req, "to", email->to, email->n_to);
 	put_addresses(req, "reply_to", email->reply_to, email->n_reply_to);
-	json_put_str(&req->data, "subject", email->subject);
-	json_put_str(&req->data, "unsubscribe", email->unsubscribe);
-	json_put_str(&req->data, "text", email->text);
-	json_put_str(&req->data, "text_lang", email->language);
+	template_add_text(req->data, "subject", email->subject);
+	template_add_text(req->data, "unsubscribe", email->unsubscribe);
+	template_add_text(req->data, "text", email->text);
+	template_add_text(req->data, "text_lang", email->language);
 	req->exchange->headers = page_headers;
 	request_page(req, status, "email", tr(req, "Email preview", nullptr));
 }
@@ -180,9 +180,9 @@ static void test_copy_post(struct ui_request *req)
 		return;
 	const char *refusal = send_test_copy(req, &view, &email, address);
 
-	json_put_str(&req->data, "address", address);
+	template_add_text(req->data, "address", address);
 	request_put(req, "refusal", refusal);
-	json_put_bool(&req->data, "is_copy_sent", !refusal);
+	template_add_bool(req->data, "is_copy_sent", !refusal);
 	show(req, refusal ? HTTP_CONFLICT : HTTP_OK, &view, &email);
 }
 

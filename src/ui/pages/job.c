@@ -38,8 +38,8 @@ static void put_editor(struct ui_request *req, const char *job_no, const struct 
 	request_put(req, "edit_path", "/job/edit");
 	request_put(req, "check_path", "/job/check");
 	request_put(req, "here", request_link(req, "/job", "no", job_no));
-	json_put_bool(&req->data, "editing", typed != nullptr);
-	json_put_bool(&req->data, "is_held", true);
+	template_add_bool(req->data, "editing", typed != nullptr);
+	template_add_bool(req->data, "is_held", true);
 }
 
 /* The figures are those that were stored, which a newer version might not find again. Returns
@@ -80,7 +80,7 @@ static enum text_form put_output(struct ui_request *req, const char *job_no,
 	email_put_preview_link(req, &view, request_link(req, "/job", "no", job_no));
 	job_view_put_request(req, &view);
 	job_view_put_output(req, &view, stored, timeline, nullptr, typed);
-	json_put_bool(&req->data, "has_tools", view.profile->n_tool > 0);
+	template_add_bool(req->data, "has_tools", view.profile->n_tool > 0);
 	return passages_form_of(view.profile);
 }
 
@@ -123,30 +123,32 @@ static void put_entry(struct ui_request *req, enum text_form format, const struc
 	const struct str text = member_str(entry, "text");
 	const struct str stop_reason = member_str(entry, "stop_reason");
 	const struct json *marks = json_get(entry, "marks");
+	struct template_data *item = template_add_item(req->data, "timeline");
 
-	json_open(&req->data, nullptr, '{');
-	request_put_json(req, "entry", entry);
-	job_bodies_put(req, bodies, entry);
-	json_put_bool(&req->data, "has_marks", json_size(marks) > 0);
-	json_put_bool(&req->data, "has_remarks", json_size(json_get(entry, "remarks")) > 0);
+	template_add_json(item, "entry", entry);
+	job_bodies_put(item, bodies, entry);
+	template_add_bool(item, "has_marks", json_size(marks) > 0);
+	template_add_bool(item, "has_remarks", json_size(json_get(entry, "remarks")) > 0);
 	if (stop_reason.p)
-		request_put(req, "explanation", translate_stop_reason(req, stop_reason));
+		template_add_chars(item, "explanation", translate_stop_reason(req, stop_reason));
 	if (text.p) {
-		passages_put_changes(req, "changes", format, member_str(entry, "before"), text);
-		passages_put_marks(req, "excerpt", format, text, marks, true);
-		passages_put_marks(req, "whole", format, text, marks, false);
+		passages_put_changes(req, item, "changes", format, member_str(entry, "before"),
+				     text);
+		passages_put_marks(req, item, "excerpt", format, text, marks, true);
+		passages_put_marks(req, item, "whole", format, text, marks, false);
 	}
-	json_close(&req->data, '}');
 }
 
-/* The calls are left out, because their bodies can take many megabytes. */
+/* A page's record has no calls, because their bodies can take many megabytes. */
+static const char *const left_out[] = {"calls", nullptr};
+
 static struct str record_text(struct ui_request *req, const struct json *record)
 {
 	struct buf text = BUF(PAGE_BYTES_MAX);
 	struct json_out out = {.buf = &text};
 
 	json_open(&out, nullptr, '{');
-	json_put_members(&out, record, (const char *[]){"calls", nullptr});
+	json_put_members(&out, record, left_out);
 	json_close(&out, '}');
 	return arena_take(req->a, &text);
 }
@@ -164,8 +166,9 @@ static enum status put_history(struct ui_request *req, const char *job_no,
 
 	if (status != ST_OK)
 		return status;
-	json_put_raw(&req->data, "record", text);
-	json_put_members(&req->data, history->all, (const char *[]){"record", "timeline", nullptr});
+	template_add_members(template_add_object(req->data, "record"), record, left_out);
+	template_add_members(req->data, history->all,
+			     (const char *[]){"record", "timeline", nullptr});
 	request_put_json(req, "page", page);
 	if (json_kind(email) == JSON_OBJECT)
 		request_put_json(req, "sending",
@@ -178,10 +181,8 @@ static enum status put_history(struct ui_request *req, const char *job_no,
 	put_doubts(req, job_no, record);
 	put_long_sources(req, job_no, page);
 	put_unfinished_variables(req, json_get(page, "unfinished_variables"));
-	json_open(&req->data, "timeline", '[');
 	for (size_t i = 0; i < json_size(history->timeline); i++)
 		put_entry(req, format, json_item(history->timeline, i), &bodies);
-	json_close(&req->data, ']');
 	json_free(page);
 	return ST_OK;
 }

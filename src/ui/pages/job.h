@@ -35,6 +35,6 @@ struct job_bodies {
 /* @calls are those of the job's record. Also tells the page whether their bodies were erased. */
 struct job_bodies job_bodies_begin(struct ui_request *, const struct json *calls);
 /* Adds the data of job_bodies.html, if @entry is the first in the timeline for its call. */
-void job_bodies_put(struct ui_request *, struct job_bodies *, const struct json *entry);
+void job_bodies_put(struct template_data *out, struct job_bodies *, const struct json *entry);
 
 #endif

@@ -3,11 +3,11 @@
  */
 #include "job.h"
 
-#include "base/format/template.h"
 #include "base/json/outline.h"
 
 /* A body that would exceed this total is only in the download, so that the page still loads. */
 enum { SHOWN_BYTES_MAX = PAGE_BYTES_MAX / 2 };
+enum { LINE_MARKUP_BYTES = 101 };
 
 struct job_bodies job_bodies_begin(struct ui_request *req, const struct json *calls)
 {
@@ -15,70 +15,73 @@ struct job_bodies job_bodies_begin(struct ui_request *req, const struct json *ca
 
 	for (size_t i = 0; i < json_size(calls); i++)
 		is_erased |= str_is(member_str(json_item(calls, i), "request_status"), "erased");
-	json_put_bool(&req->data, "has_erased_bodies", is_erased);
+	template_add_bool(req->data, "has_erased_bodies", is_erased);
 	return (struct job_bodies){calls, .is_shown = arena_array(req->a, bool, json_size(calls))};
 }
 
-static void write_lines(struct buf *out, struct str body)
+/* Estimates the size of the lines in HTML. Quoting the strings first leaves a margin. */
+static size_t html_bytes(const struct outline_line *line)
 {
-	struct arena *a = arena_new();
-	struct json_out o = {.buf = out};
+	struct buf quoted = BUF(SHOWN_BYTES_MAX), escaped = BUF(SHOWN_BYTES_MAX);
+	struct json_out strings = {.buf = &quoted};
+	size_t n_bytes = 0;
 
-	json_open(&o, nullptr, '[');
-	for (const struct outline_line *line = json_outline(a, body); line; line = line->next) {
-		json_open(&o, nullptr, '{');
-		json_put_str(&o, "indent", arena_printf(a, "%*s", line->indent, ""));
-		json_put_str(&o, "label", line->label);
-		json_put_str(&o, "block", line->block);
-		json_put_bool(&o, "is_in_string", line->is_in_string);
-		json_close(&o, '}');
+	for (; line; line = line->next) {
+		json_put_str(&strings, nullptr, line->label);
+		json_put_str(&strings, nullptr, line->block);
+		n_bytes += LINE_MARKUP_BYTES + (size_t)line->indent;
 	}
-	json_close(&o, ']');
-	arena_free(a);
+	template_escape(&escaped, buf_view(&quoted));
+	n_bytes = quoted.full || escaped.full ? SIZE_MAX : n_bytes + escaped.n;
+	buf_release(&quoted);
+	buf_release(&escaped);
+	return n_bytes;
 }
 
 /* Adds the member @key of @row, unless it is null. */
-static void put_body(struct ui_request *req, struct job_bodies *bodies, const struct json *row,
+static void put_body(struct template_data *out, struct job_bodies *bodies, const struct json *row,
 		     const char *key)
 {
-	const struct str body = member_str(row, key);
-	struct buf lines = BUF(SHOWN_BYTES_MAX), escaped = BUF(SHOWN_BYTES_MAX);
+	const struct str text = member_str(row, key);
 
-	if (!body.p)
+	if (!text.p)
 		return;
-	write_lines(&lines, body);
-	template_escape(&escaped, buf_view(&lines)); /* which is about as long as their HTML */
 
-	const bool fits =
-		!lines.full && !escaped.full && bodies->n_bytes + escaped.n <= SHOWN_BYTES_MAX;
+	struct arena *a = arena_new();
+	const struct outline_line *line = json_outline(a, text);
+	const size_t n_bytes = html_bytes(line);
+	const bool fits = n_bytes <= SHOWN_BYTES_MAX - bodies->n_bytes;
+	struct template_data *body = template_add_item(out, "bodies");
 
-	json_open(&req->data, nullptr, '{');
-	request_put(req, "part", key);
-	json_put_str(&req->data, "earlier_at", member_str(row, "at"));
-	json_put_bool(&req->data, "is_empty", body.n == 0);
-	json_put_raw(&req->data, "lines", fits ? buf_view(&lines) : STR_OF("null"));
-	json_close(&req->data, '}');
+	template_add_chars(body, "part", key);
+	template_add_text(body, "earlier_at", member_str(row, "at"));
+	template_add_bool(body, "is_empty", text.n == 0);
+	for (; fits && line; line = line->next) {
+		struct template_data *item = template_add_item(body, "lines");
+
+		template_add_text(item, "indent", arena_printf(a, "%*s", line->indent, ""));
+		template_add_text(item, "label", line->label);
+		template_add_text(item, "block", line->block);
+		template_add_bool(item, "is_in_string", line->is_in_string);
+	}
 	if (fits)
-		bodies->n_bytes += escaped.n;
-	buf_release(&lines);
-	buf_release(&escaped);
+		bodies->n_bytes += n_bytes;
+	arena_free(a);
 }
 
-static void put_call(struct ui_request *req, struct job_bodies *bodies, const struct json *call)
+static void put_call(struct template_data *out, struct job_bodies *bodies, const struct json *call)
 {
 	const struct json *earlier = json_get(call, "earlier_requests");
 
-	json_put_bool(&req->data, "is_unrecorded",
-		      str_is(member_str(call, "request_status"), "not recorded"));
-	json_open(&req->data, "bodies", '[');
+	template_add_bool(out, "is_unrecorded",
+			  str_is(member_str(call, "request_status"), "not recorded"));
 	for (size_t i = 0; i < json_size(earlier); i++)
-		put_body(req, bodies, json_item(earlier, i), "request");
-	put_body(req, bodies, call, "request");
-	put_body(req, bodies, call, "response");
-	json_close(&req->data, ']');
+		put_body(out, bodies, json_item(earlier, i), "request");
+	put_body(out, bodies, call, "request");
+	put_body(out, bodies, call, "response");
 }
 
-void job_bodies_put(struct ui_request *req, struct job_bodies *bodies, const struct json *entry)
+void job_bodies_put(struct template_data *out, struct job_bodies *bodies, const struct json *entry)
 {
 	/* An open call has no step yet, so its entry has no `call`. */
 	const int64_t call_no =
@@ -89,7 +92,7 @@ void job_bodies_put(struct ui_request *req, struct job_bodies *bodies, const str
 
 		if (member_int(call, "call_no") == call_no && !bodies->is_shown[i]) {
 			bodies->is_shown[i] = true;
-			put_call(req, bodies, call);
+			put_call(out, bodies, call);
 		}
 	}
 }

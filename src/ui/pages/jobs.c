@@ -3,6 +3,7 @@
  */
 #include "jobs.h"
 
+#include "base/core/array.h"
 #include "base/text/text.h"
 #include "ui/download.h"
 #include "ui/job_view.h"
@@ -25,6 +26,7 @@ struct filter jobs_filter(struct ui_request *req)
 	const struct str words = arena_str(
 		req->a, str_cut(text_trim(str_c(request_field(req, "text"))), WORDS_BYTES_MAX));
 	const bool has_words = words.n && request_batch(req, "batch");
+	struct str *values = arena_array(req->a, struct str, ARRAY_LEN(filter_names));
 
 	json_open(&o, nullptr, '{');
 	for (const char *const *name = filter_names; *name; name++) {
@@ -40,45 +42,44 @@ struct filter jobs_filter(struct ui_request *req)
 			value = has_words ? words : str_c(nullptr);
 		if (!value.n)
 			continue;
+		values[name - filter_names] = value;
 		json_put_str(&o, *name, value);
 		query = request_link(req, query, *name, value.p);
 	}
 	json_close(&o, '}');
-	return (struct filter){arena_take(req->a, &json).p, query, has_words ? words.p : nullptr};
+	return (struct filter){arena_take(req->a, &json).p, query, has_words ? words.p : nullptr,
+			       values};
 }
 
 void jobs_put_filter(struct ui_request *req, const struct filter *filter)
 {
-	const struct json *members = request_parse(req, str_c(filter->json)), *value;
-	struct str name;
+	struct template_data *members = template_add_object(req->data, "filter");
 
-	request_put_json(req, "filter", members);
 	request_put(req, "query", filter->query);
-	json_open(&req->data, "filter_fields", '[');
-	for (size_t i = 0; json_member(members, i, &name, &value); i++) {
-		json_open(&req->data, nullptr, '{');
-		json_put_str(&req->data, "name", name);
-		request_put_json(req, "value", value);
-		json_close(&req->data, '}');
+	for (int i = 0; filter_names[i]; i++) {
+		if (!filter->value[i].n)
+			continue;
+
+		struct template_data *field = template_add_item(req->data, "filter_fields");
+
+		template_add_chars(field, "name", filter_names[i]);
+		template_add_text(field, "value", filter->value[i]);
+		template_add_text(members, filter_names[i], filter->value[i]);
 	}
-	json_close(&req->data, ']');
 }
 
 /* Adds `rows`: each job, with an excerpt if its text was searched. */
 static void put_rows(struct ui_request *req, const struct json *jobs)
 {
-	json_open(&req->data, "rows", '[');
 	for (size_t i = 0; i < json_size(jobs); i++) {
 		const struct json *job = json_item(jobs, i);
+		struct template_data *row = template_add_item(req->data, "rows");
 
-		json_open(&req->data, nullptr, '{');
-		request_put_json(req, "job", job);
-		job_view_put_heading(req, job);
+		template_add_json(row, "job", job);
+		job_view_put_heading(req, row, job);
 		if (member_str(job, "body").p)
-			job_view_put_matches(req, job);
-		json_close(&req->data, '}');
+			job_view_put_matches(req, row, job);
 	}
-	json_close(&req->data, ']');
 }
 
 static void show_jobs(struct ui_request *req)
@@ -104,7 +105,7 @@ static void show_jobs(struct ui_request *req)
 	request_put_json(req, "options", request_query(req, SQL(ui_jobs_options), filter.json));
 	request_put(req, "link",
 		    *filter.query ? arena_printf(req->a, "/jobs%s&", filter.query).p : "/jobs?");
-	json_put_bool(&req->data, "has_own_search", true);
+	template_add_bool(req->data, "has_own_search", true);
 	request_page(req, HTTP_OK, "jobs", tr(req, "Jobs", nullptr));
 }
 

@@ -7,9 +7,10 @@
 #include "ui/request.h"
 
 struct filter {
-	const char *json;  /* see sql/routines/ui/search.sql */
-	const char *query; /* the same as a query string with its "?", or empty */
-	const char *words; /* its member `text`, or NULL */
+	const char *json;	 /* see sql/routines/ui/search.sql */
+	const char *query;	 /* the same as a query string with its "?", or empty */
+	const char *words;	 /* its member `text`, or NULL */
+	const struct str *value; /* of each parameter, or empty */
 };
 
 /* Reads it from the request's fields. */

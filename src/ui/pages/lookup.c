@@ -196,9 +196,9 @@ static void show_mention(struct lookup *l, struct sources *sources, struct menti
 {
 	struct ui_request *req = l->req;
 
-	json_put_int(&req->data, "mention_end", span_end(m.span));
-	json_put_str(&req->data, "sought",
-		     span_text(l->view.text.text, m.citation ? m.citation->bracket : m.span));
+	template_add_int(req->data, "mention_end", span_end(m.span));
+	template_add_text(req->data, "sought",
+			  span_text(l->view.text.text, m.citation ? m.citation->bracket : m.span));
 	if (m.citation)
 		sources_find_citation(sources, m.citation);
 	else if (!m.span.n)
@@ -241,7 +241,7 @@ static void look_up(struct lookup *l, struct sources *sources, bool is_editing)
 	if (item.names) {
 		const struct value_tree tree = values_describe(req, l->view.profile, root);
 
-		json_put_str(&req->data, "sought", values_place(&tree, item.nodes.quote));
+		template_add_text(req->data, "sought", values_place(&tree, item.nodes.quote));
 		items_show(req, &l->view, sources, &item);
 		return;
 	}
@@ -277,8 +277,8 @@ static void lookup_show(struct ui_request *req)
 
 	look_up(&l, sources, is_editing);
 	request_put(req, "job_no", job_no);
-	json_put_bool(&req->data, "is_lookup", true);
-	sources_put(sources);
+	template_add_bool(req->data, "is_lookup", true);
+	sources_put(sources, req->data);
 	request_page(req, HTTP_OK, "lookup", tr(req, "Show source", nullptr));
 }
 

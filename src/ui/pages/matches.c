@@ -282,7 +282,7 @@ static void put_list(const struct pass *p)
 
 	for (const struct match *m = p->match; m < p->match + p->n; m++)
 		buf_printf(&list, "%s.%d.%.*s*", m->job_no, m->result, STR_ARG(m->checks));
-	json_put_str(&p->req->data, "list", buf_view(&list));
+	template_add_text(p->req->data, "list", buf_view(&list));
 	buf_release(&list);
 }
 
@@ -294,7 +294,6 @@ static void put_examples(const struct pass *p)
 	struct ui_request *req = p->req;
 	int n = 0;
 
-	json_open(&req->data, "examples", '[');
 	for (const struct match *m = p->match; m < p->match + p->n && n < EXAMPLES_MAX; m++) {
 		struct plan plan;
 
@@ -302,20 +301,18 @@ static void put_examples(const struct pass *p)
 			continue;
 		const struct json *job =
 			request_query(req, SQL(ui_matches_example), m->job_no, p->pattern);
+		struct template_data *example = template_add_item(req->data, "examples");
 
 		n++;
-		json_open(&req->data, nullptr, '{');
-		request_put_json(req, "job", job);
-		request_put(req, "result", result_names[m->result]);
+		template_add_json(example, "job", job);
+		template_add_chars(example, "result", result_names[m->result]);
 		if (p->action != REPLACE)
-			job_view_put_matches(req, job);
+			job_view_put_matches(req, example, job);
 		else if (plan_text(p, req->a, m->job_no, &plan) < OVERTAKEN)
-			passages_put_changes(req, "excerpt", job_view_format_of(job),
+			passages_put_changes(req, example, "excerpt", job_view_format_of(job),
 					     answer_body(&plan.before.current.text),
 					     answer_body(&plan.change.text));
-		json_close(&req->data, '}');
 	}
-	json_close(&req->data, ']');
 }
 
 /* Adds @key: one group for each result from @first to before @end. Returns the number of texts. */
@@ -324,7 +321,6 @@ static int64_t put_groups(const struct pass *p, const char *key, enum result fir
 	struct ui_request *req = p->req;
 	int64_t total = 0;
 
-	json_open(&req->data, key, '[');
 	for (enum result result = first; result < end; result++) {
 		struct buf listed = BUF(PAGE_BYTES_MAX);
 		int64_t n = 0;
@@ -337,16 +333,16 @@ static int64_t put_groups(const struct pass *p, const char *key, enum result fir
 		if (!n)
 			continue;
 		total += n;
-		json_open(&req->data, nullptr, '{');
-		request_put(req, "result", result_names[result]);
-		json_put_int(&req->data, "n", n);
-		json_put_int(&req->data, "n_more", n > LISTED_MAX ? n - LISTED_MAX : 0);
+
+		struct template_data *group = template_add_item(req->data, key);
+
+		template_add_chars(group, "result", result_names[result]);
+		template_add_int(group, "n", n);
+		template_add_int(group, "n_more", n > LISTED_MAX ? n - LISTED_MAX : 0);
 		if (result >= OVERTAKEN)
-			request_put_json(req, "jobs",
-					 request_query(req, SQL(ui_matches_ids), jobs));
-		json_close(&req->data, '}');
+			template_add_json(group, "jobs",
+					  request_query(req, SQL(ui_matches_ids), jobs));
 	}
-	json_close(&req->data, ']');
 	return total;
 }
 
@@ -356,16 +352,16 @@ static void show(const struct pass *p)
 
 	jobs_put_filter(req, &p->filter);
 	request_put(req, "action", action_names[p->action]);
-	json_put_str(&req->data, "replacement", p->replacement);
-	json_put_str(&req->data, "note", p->note);
-	json_put_bool(&req->data, "applies", p->applies);
-	json_put_bool(&req->data, "is_unfinished", p->n_done < p->n);
-	json_put_int(&req->data, "n_done", p->n_done);
-	json_put_int(&req->data, "n_all", p->n);
+	template_add_text(req->data, "replacement", p->replacement);
+	template_add_text(req->data, "note", p->note);
+	template_add_bool(req->data, "applies", p->applies);
+	template_add_bool(req->data, "is_unfinished", p->n_done < p->n);
+	template_add_int(req->data, "n_done", p->n_done);
+	template_add_int(req->data, "n_all", p->n);
 	put_list(p);
 	if (p->n_done == p->n) {
-		json_put_int(&req->data, "n_changed", put_groups(p, "changed", 0, OVERTAKEN));
-		json_put_int(&req->data, "n_left", put_groups(p, "left", OVERTAKEN, N_RESULTS));
+		template_add_int(req->data, "n_changed", put_groups(p, "changed", 0, OVERTAKEN));
+		template_add_int(req->data, "n_left", put_groups(p, "left", OVERTAKEN, N_RESULTS));
 		if (!p->applies)
 			put_examples(p);
 	}

@@ -31,13 +31,9 @@ enum { LINES_MAX = 1000000, PIECE_BYTES = 16 << 10, NAME_BYTES_MAX = 200 };
 
 static const int64_t ANY_BUDGET = 1000000LL * ONE_USD;
 
-static void put_profile_error(void *owner, const struct err *error)
+static void put_profile_error(void *data, const struct err *error)
 {
-	struct ui_request *req = owner;
-
-	json_open(&req->data, nullptr, '{');
-	request_put(req, "text", error->text);
-	json_close(&req->data, '}');
+	template_add_chars(template_add_item(data, "profile_errors"), "text", error->text);
 }
 
 const char *new_batch_refusal(struct ui_request *req, const char *name, const struct json *batch)
@@ -102,13 +98,11 @@ void new_batch_form(struct ui_request *req, int status, const char *error)
 	request_put(req, "profile", profile);
 	request_put(req, "origin", origin);
 	request_put(req, "own_profile", origin ? default_profile(req, origin) : nullptr);
-	json_put_bool(&req->data, "has_batch", batch != nullptr);
+	template_add_bool(req->data, "has_batch", batch != nullptr);
 	request_put_profiles(req, profile, request_query(req, SQL(ui_new_batch_costs), "5000"));
-	json_open(&req->data, "profile_errors", '[');
-	profiles_free(
-		profiles_open(req->ui->setup.settings, nullptr,
-			      &(struct diagnostics){.report = put_profile_error, .owner = req}));
-	json_close(&req->data, ']');
+	profiles_free(profiles_open(
+		req->ui->setup.settings, nullptr,
+		&(struct diagnostics){.report = put_profile_error, .owner = req->data}));
 	request_page(req, status, "new_batch",
 		     origin ? tr(req, "Upload a corrected file", nullptr)
 			    : tr(req, "New batch", nullptr));

@@ -41,7 +41,7 @@ static void put_has_effects(struct ui_request *req, const struct json *counts)
 
 	for (const char *const *key = effects; *key; key++)
 		has_effects |= member_int(counts, *key) != 0;
-	json_put_bool(&req->data, "has_effects", has_effects);
+	template_add_bool(req->data, "has_effects", has_effects);
 }
 
 void new_batch_put_result(struct ui_request *req, const char *batch)
@@ -233,19 +233,16 @@ static const char *problem_of(struct ui_request *req, const struct json *row, bo
 
 static void put_invalid_rows(struct ui_request *req, const struct json *rows)
 {
-	json_open(&req->data, "shown_rows", '[');
 	for (size_t i = 0; i < json_size(rows) && i < INVALID_SHOWN_MAX; i++) {
 		const struct json *row = json_item(rows, i);
 		bool follows_cell;
+		struct template_data *item = template_add_item(req->data, "shown_rows");
 
-		json_open(&req->data, nullptr, '{');
-		json_put_members(&req->data, row,
-				 (const char *const[]){"problem", "cell", nullptr});
-		request_put(req, "problem", problem_of(req, row, &follows_cell));
-		request_put(req, "cell", follows_cell ? member_str(row, "cell").p : nullptr);
-		json_close(&req->data, '}');
+		template_add_members(item, row, (const char *const[]){"problem", "cell", nullptr});
+		template_add_chars(item, "problem", problem_of(req, row, &follows_cell));
+		template_add_chars(item, "cell",
+				   follows_cell ? member_str(row, "cell").p : nullptr);
 	}
-	json_close(&req->data, ']');
 }
 
 static void put_example(struct ui_request *req, const struct json *examples)
@@ -301,35 +298,36 @@ static void put_cost(struct ui_request *req, const struct outlook *o, const char
 	const int64_t ample = whole_cents(fmax(least, spent + fmin(ceil(probable + spare), most)));
 	const double needed = fmax(least, spent + fmin(probable + limit, most));
 
-	json_put_usd(&req->data, "mean_usd", llround(mean * ONE_USD));
-	json_put_usd(&req->data, "limit_usd", llround(limit * ONE_USD));
-	json_put_usd(&req->data, "ample_usd", ample);
+	template_add_usd(req->data, "mean_usd", llround(mean * ONE_USD));
+	template_add_usd(req->data, "limit_usd", llround(limit * ONE_USD));
+	template_add_usd(req->data, "ample_usd", ample);
 	request_put(req, "budget",
 		    typed && !o->batch ? typed
 				       : arena_printf(req->a, "%.2f", (double)ample / ONE_USD).p);
-	json_put_bool(&req->data, "is_short", number_of(o->batch, "budget_usd") < needed);
-	json_put_bool(&req->data, "raises", typed);
-	json_put_bool(&req->data, "holds",
-		      !request_field(req, "offered_hold") || request_field(req, "hold"));
-	json_put_bool(&req->data, "uses_batch_api", request_field(req, "batch_api"));
+	template_add_bool(req->data, "is_short", number_of(o->batch, "budget_usd") < needed);
+	template_add_bool(req->data, "raises", typed);
+	template_add_bool(req->data, "holds",
+			  !request_field(req, "offered_hold") || request_field(req, "hold"));
+	template_add_bool(req->data, "uses_batch_api", request_field(req, "batch_api"));
 }
 
 /* Adds the rows that a preview has @listed as absent, from position @first to before @end. */
-static void put_absent_rows(struct ui_request *req, const char *key, const struct json *listed,
+static void put_absent_rows(struct template_data *out, const char *key, const struct json *listed,
 			    int64_t first, int64_t end)
 {
-	json_open(&req->data, key, '[');
+	struct template_data *rows = template_add_list(out, key);
+
 	for (int64_t i = 0, n = 0; i < (int64_t)json_size(listed) && n < end; i++) {
 		const struct json *row = json_item(listed, (size_t)i);
 
 		if (str_is(member_str(row, "count"), "absent") && n++ >= first)
-			request_put_json(req, nullptr, row);
+			template_add_json(rows, nullptr, row);
 	}
-	json_close(&req->data, ']');
 }
 
 /* Only the outputs of other batches are kept without asking. A preview lists those last. */
-static void put_absent(struct ui_request *req, const struct upload *upload, const struct outlook *o)
+static void put_absent(struct ui_request *req, struct template_data *out,
+		       const struct upload *upload, const struct outlook *o)
 {
 	const struct json *listed = json_get(o->plain, "listed");
 	const int64_t n_own = o->n_absent - o->n_elsewhere;
@@ -338,15 +336,15 @@ static void put_absent(struct ui_request *req, const struct upload *upload, cons
 	if (upload->absence != ABSENCE_KEEPS)
 		answer = upload->absence == ABSENCE_CANCELS_ALL && o->n_elsewhere ? "cancel_all"
 										  : "cancel";
-	json_put_int(&req->data, "n_absent", o->n_absent);
-	json_put_int(&req->data, "n_own", n_own);
-	json_put_int(&req->data, "n_elsewhere", o->n_elsewhere);
-	request_put(req, "answer", answer);
-	json_put_bool(&req->data, "is_folded",
-		      !n_own && upload->absence == ABSENCE_KEEPS && o->can_start);
-	put_absent_rows(req, "own_rows", listed, 0, n_own);
-	put_absent_rows(req, "other_rows", listed, n_own, o->n_absent);
-	request_put_json(req, "absent_batches", json_get(o->plain, "batches"));
+	template_add_int(out, "n_absent", o->n_absent);
+	template_add_int(out, "n_own", n_own);
+	template_add_int(out, "n_elsewhere", o->n_elsewhere);
+	template_add_chars(out, "answer", answer);
+	template_add_bool(out, "is_folded",
+			  !n_own && upload->absence == ABSENCE_KEEPS && o->can_start);
+	put_absent_rows(out, "own_rows", listed, 0, n_own);
+	put_absent_rows(out, "other_rows", listed, n_own, o->n_absent);
+	template_add_json(out, "absent_batches", json_get(o->plain, "batches"));
 }
 
 static void put_options(struct ui_request *req, const struct upload *upload,
@@ -362,18 +360,19 @@ static void put_options(struct ui_request *req, const struct upload *upload,
 
 	if (!offers_again && !o->n_absent)
 		return;
-	json_open(&req->data, "options", '{');
-	json_put_bool(&req->data, "offers_again", offers_again);
-	json_put_bool(&req->data, "offers_all", offers_all);
-	json_put_bool(&req->data, "is_again", upload->again);
-	request_put(req, "again_ids", upload->again_ids);
-	json_put_int(&req->data, "n_second", o->n_second);
-	json_put_int(&req->data, "n_retried", o->has_up_to_date ? 0 : o->n_retried);
-	json_put_int(&req->data, "n_rewritten", o->has_up_to_date ? o->n_retried : 0);
-	json_put_bool(&req->data, "has_choice",
-		      offers_again || (o->n_absent && member_bool(o->preview, "can_complete")));
-	put_absent(req, upload, o);
-	json_close(&req->data, '}');
+
+	struct template_data *options = template_add_object(req->data, "options");
+
+	template_add_bool(options, "offers_again", offers_again);
+	template_add_bool(options, "offers_all", offers_all);
+	template_add_bool(options, "is_again", upload->again);
+	template_add_chars(options, "again_ids", upload->again_ids);
+	template_add_int(options, "n_second", o->n_second);
+	template_add_int(options, "n_retried", o->has_up_to_date ? 0 : o->n_retried);
+	template_add_int(options, "n_rewritten", o->has_up_to_date ? o->n_retried : 0);
+	template_add_bool(options, "has_choice",
+			  offers_again || (o->n_absent && member_bool(o->preview, "can_complete")));
+	put_absent(req, options, upload, o);
 }
 
 /* Any other text is shown as it is. */
@@ -382,7 +381,7 @@ static void put_standard_markdown(struct ui_request *req, const struct json *ema
 	const struct json *email = json_size(emails) ? json_item(emails, 0) : nullptr;
 
 	if (str_is(member_str(email, "format"), "markdown"))
-		passages_put_marks(req, "standard_markdown", TEXT_MARKDOWN,
+		passages_put_marks(req, req->data, "standard_markdown", TEXT_MARKDOWN,
 				   member_str(email, "text"), nullptr, false);
 }
 
@@ -394,7 +393,7 @@ static void respond(struct ui_request *req, const struct upload *upload, const c
 
 	request_put(req, "error", error);
 	request_put(req, "upload", upload->id);
-	json_put_int(&req->data, "n_previews", upload->n_previews);
+	template_add_int(req->data, "n_previews", upload->n_previews);
 	request_put(req, "file_name", upload->file_name);
 	request_put(req, "sheet",
 		    upload->answers.sheet ? upload->answers.sheet
@@ -406,13 +405,13 @@ static void respond(struct ui_request *req, const struct upload *upload, const c
 	request_put_json(req, "corrected", o.batch);
 	request_put_json(req, "likely_accident", o.accident);
 	request_put_json(req, "older_input", o.older);
-	json_put_bool(&req->data, "restores", upload->restores);
+	template_add_bool(req->data, "restores", upload->restores);
 	request_put_json(req, "preview", o.preview);
-	json_put_bool(&req->data, "can_start", o.can_start);
-	json_put_bool(&req->data, "is_empty", is_empty);
-	json_put_bool(&req->data, "only_cancels",
-		      is_empty && o.can_start && member_int(o.preview, "canceled"));
-	json_put_bool(&req->data, "needs_allow_empty", upload->needs_allow_empty);
+	template_add_bool(req->data, "can_start", o.can_start);
+	template_add_bool(req->data, "is_empty", is_empty);
+	template_add_bool(req->data, "only_cancels",
+			  is_empty && o.can_start && member_int(o.preview, "canceled"));
+	template_add_bool(req->data, "needs_allow_empty", upload->needs_allow_empty);
 	put_has_effects(req, o.preview);
 	put_options(req, upload, &o);
 	put_example(req, json_get(o.preview, "examples"));
@@ -612,7 +611,7 @@ static void start(struct ui_request *req)
 	if (!borrow(req, &upload))
 		return;
 	if (!has_seen(req, &upload)) {
-		json_put_bool(&req->data, "was_not_seen", true);
+		template_add_bool(req->data, "was_not_seen", true);
 		preview_again(req, &upload);
 		return;
 	}

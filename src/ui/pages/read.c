@@ -57,8 +57,8 @@ static bool put_text(struct ui_request *req, const struct json *waiting,
 		request_put(req, "edit_path", may_edit ? "/read/edit" : nullptr);
 		request_put(req, "check_path", "/job/check");
 		request_put(req, "here", next_link(req, drawn_no));
-		json_put_bool(&req->data, "editing", is_editing);
-		json_put_bool(&req->data, "is_held", is_held);
+		template_add_bool(req->data, "editing", is_editing);
+		template_add_bool(req->data, "is_held", is_held);
 		sample_put_output(req, &view, next_link(req, drawn_no),
 				  is_editing ? *typed : nullptr);
 		*typed = is_editing ? nullptr : *typed;
@@ -106,8 +106,8 @@ static void show(struct ui_request *req, int status, const char *job_no, const s
 	request_put(req, "did", request_field(req, "did"));
 	request_put(req, "only_batch", batch);
 	request_put(req, "part", is_beyond(req) ? "beyond" : "sample");
-	json_put_bool(&req->data, "has_actions",
-		      sample_put_last(req, progress, "/read") || has_text);
+	template_add_bool(req->data, "has_actions",
+			  sample_put_last(req, progress, "/read") || has_text);
 	request_page(req, status, "read", tr(req, "Read {batch}", "batch", batch, nullptr));
 }
 

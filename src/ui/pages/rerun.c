@@ -36,12 +36,12 @@ static void show_result(struct ui_request *req)
 		int64_t n = 0;
 
 		(void)str_to_int(str_c(request_field(req, counts[i])), 0, INT32_MAX, &n);
-		json_put_int(&req->data, counts[i], n);
+		template_add_int(req->data, counts[i], n);
 		if (str_among(str_c(counts[i]), (const char *[]){"held", "reviews", "waiting",
 								 "released", nullptr}) >= 0)
 			n_requeued += n;
 	}
-	json_put_int(&req->data, "n_requeued", n_requeued);
+	template_add_int(req->data, "n_requeued", n_requeued);
 	request_put(req, "source", request_field(req, "source"));
 	request_put(req, "paused", request_field(req, "paused"));
 	respond(req, HTTP_OK, tr(req, "Result of the rerun", nullptr), nullptr);
@@ -112,15 +112,16 @@ static void show_forecast(struct ui_request *req, const struct json *forecast, c
 	request_put(req, "batch", request_batch(req, "name"));
 	request_put(req, "error", error);
 	request_put_json(req, "forecast", forecast);
-	json_put_bool(&req->data, "from_scratch", from_scratch);
-	json_put_bool(&req->data, "outputs", is_for_source);
-	json_put_bool(&req->data, "has_outputs", json_get(forecast, "batch_source"));
-	json_put_int(&req->data, "n_jobs", n_jobs);
-	json_put_bool(&req->data, "may_start", n_jobs > 0 || json_get(forecast, "sampled"));
-	json_put_int(&req->data, "n_unwritten",
-		     n_paid - member_int(forecast, "repaired") - member_int(forecast, "critiqued") -
-			     member_int(forecast, "rewritten"));
-	json_put_bool(&req->data, "is_free", n_paid == 0);
+	template_add_bool(req->data, "from_scratch", from_scratch);
+	template_add_bool(req->data, "outputs", is_for_source);
+	template_add_bool(req->data, "has_outputs", json_get(forecast, "batch_source"));
+	template_add_int(req->data, "n_jobs", n_jobs);
+	template_add_bool(req->data, "may_start", n_jobs > 0 || json_get(forecast, "sampled"));
+	template_add_int(req->data, "n_unwritten",
+			 n_paid - member_int(forecast, "repaired") -
+				 member_int(forecast, "critiqued") -
+				 member_int(forecast, "rewritten"));
+	template_add_bool(req->data, "is_free", n_paid == 0);
 	request_page(req, error ? HTTP_CONFLICT : HTTP_OK, "rerun_forecast",
 		     from_scratch ? tr(req, "Rerun from scratch", nullptr)
 				  : tr(req, "Rerun", nullptr));

@@ -24,9 +24,12 @@ const char *review_status_text(struct ui_request *req, const struct job_view *vi
 		return nullptr;
 	if (!verdict)
 		return translate_name(req, "closed", member_str(view->row, "closed_message").p);
+
+	const struct str seconds = request_json_text(req, json_get(view->row, "decided_s"));
+
 	return tr(req, translate_name(req, "decided_by", verdict), "who",
 		  member_str(view->row, "reviewer").p, "time",
-		  format_value(req, "duration", json_get(view->row, "decided_s")).p, nullptr);
+		  format_value(req, "duration", seconds, true).p, nullptr);
 }
 
 /* The critique does not apply to a reviewer's edit. */
@@ -75,17 +78,16 @@ static bool put_last(struct ui_request *req)
 	const char *job_no = member_str(last, "job_no").p;
 	const bool is_refused = member_str(last, "reason").p;
 	const int64_t seconds = member_int(last, "seconds");
+	struct template_data *out = template_add_object(req->data, "last");
 
-	json_open(&req->data, "last", '{');
-	request_put(req, "job_no", job_no);
-	request_put(req, "verdict", is_refused ? "refused" : member_str(last, "verdict").p);
-	request_put(req, "caption", job_view_caption(req, job_no));
-	request_put(req, "link", queue_link_to(req, job_no));
-	request_put(req, "undo_path", "/undo");
-	json_put_bool(&req->data, "may_undo",
-		      !is_refused && member_bool(last, "is_ours") && seconds > 0);
-	json_put_int(&req->data, "seconds", seconds);
-	json_close(&req->data, '}');
+	template_add_chars(out, "job_no", job_no);
+	template_add_chars(out, "verdict", is_refused ? "refused" : member_str(last, "verdict").p);
+	template_add_chars(out, "caption", job_view_caption(req, job_no));
+	template_add_chars(out, "link", queue_link_to(req, job_no));
+	template_add_chars(out, "undo_path", "/undo");
+	template_add_bool(out, "may_undo",
+			  !is_refused && member_bool(last, "is_ours") && seconds > 0);
+	template_add_int(out, "seconds", seconds);
 	return true;
 }
 
@@ -97,10 +99,11 @@ static void put_returned(struct ui_request *req, const char *shown_no)
 
 	if (!found)
 		return;
-	json_open(&req->data, "returned", '{');
-	request_put(req, "caption", job_view_caption(req, json_str(found).p));
-	request_put(req, "link", queue_link_to(req, json_str(found).p));
-	json_close(&req->data, '}');
+
+	struct template_data *returned = template_add_object(req->data, "returned");
+
+	template_add_chars(returned, "caption", job_view_caption(req, json_str(found).p));
+	template_add_chars(returned, "link", queue_link_to(req, json_str(found).p));
 }
 
 /* Adds the output with its remarks, and the ways in which it can be approved. */
@@ -119,14 +122,15 @@ static void put_output(struct ui_request *req, const struct job_view *view,
 	request_put_json(req, "standing", standing);
 	request_put(req, "skipped", checks.skipped.p);
 	request_put(req, "override_refusal", refusal);
-	json_put_bool(&req->data, "has_new_issue", has_new_issue(view, issues));
-	json_put_bool(&req->data, "has_failed", checks.n > 0);
-	json_put_bool(&req->data, "is_clean", may_approve && !needs_override);
-	json_put_bool(&req->data, "may_override", may_approve && needs_override);
-	json_put_str(&req->data, "approval_override",
-		     str_trim(arena_printf(req->a, "%s %s",
-					   proposal_override_token(req, checks, view->text.text),
-					   is_serious ? SERIOUS_ISSUES : "")));
+	template_add_bool(req->data, "has_new_issue", has_new_issue(view, issues));
+	template_add_bool(req->data, "has_failed", checks.n > 0);
+	template_add_bool(req->data, "is_clean", may_approve && !needs_override);
+	template_add_bool(req->data, "may_override", may_approve && needs_override);
+	template_add_text(
+		req->data, "approval_override",
+		str_trim(arena_printf(req->a, "%s %s",
+				      proposal_override_token(req, checks, view->text.text),
+				      is_serious ? SERIOUS_ISSUES : "")));
 }
 
 /* Adds what the loop and a @request have changed. Returns the text that was sent back, if any. */
@@ -137,12 +141,12 @@ static struct answer put_changes(struct ui_request *req, const struct job_view *
 	struct job_view revised = {0};
 
 	if (revised_no && job_view_load_revision(req, revised_no, &revised))
-		passages_put_brief_changes(req, "requested_changes",
+		passages_put_brief_changes(req, req->data, "requested_changes",
 					   passages_form_of(view->profile),
 					   answer_body(&revised.text), answer_body(&view->draft));
-	json_put_bool(&req->data, "is_unrevised",
-		      revised.text.text.n > 0 &&
-			      str_eq(answer_body(&revised.text), answer_body(&view->draft)));
+	template_add_bool(req->data, "is_unrevised",
+			  revised.text.text.n > 0 &&
+				  str_eq(answer_body(&revised.text), answer_body(&view->draft)));
 	earlier_put_loop_changes(req, view, revised.text.text.p != nullptr);
 	return revised.text;
 }
@@ -181,7 +185,7 @@ static void put_reason(struct ui_request *req, const struct job_view *view,
 					       arena_str(req->a, kept->sent_to_review_by).p));
 		request_put_json(req, "rejection",
 				 request_query(req, SQL(review_rejection), view->job_no));
-		json_put_str(&req->data, "sent_note", kept->review_note);
+		template_add_text(req->data, "sent_note", kept->review_note);
 	}
 	if (request && !is_stale)
 		request_put_json(req, "request", request);
@@ -191,14 +195,14 @@ static void put_open(struct ui_request *req, const struct job_view *view, bool i
 {
 	const bool has_doubts = earlier_put_doubts(req, view, false);
 
-	json_put_bool(&req->data, "has_doubt_ended", view->job.returned_for.p && !has_doubts);
-	json_put_bool(&req->data, "is_open", true);
-	json_put_bool(&req->data, "editing", is_editing);
-	json_put_bool(&req->data, "is_held", member_bool(view->row, "is_held"));
+	template_add_bool(req->data, "has_doubt_ended", view->job.returned_for.p && !has_doubts);
+	template_add_bool(req->data, "is_open", true);
+	template_add_bool(req->data, "editing", is_editing);
+	template_add_bool(req->data, "is_held", member_bool(view->row, "is_held"));
 	request_put(req, "edit_path", "/decide");
 	request_put(req, "check_path", "/check");
-	json_put_bool(&req->data, "may_revise",
-		      member_int(view->row, "n_revisions") < REVISIONS_MAX);
+	template_add_bool(req->data, "may_revise",
+			  member_int(view->row, "n_revisions") < REVISIONS_MAX);
 	request_put(req, "position", queue_position(req, view->job_no));
 	/* Without this field, closing the editor would only open a rejected edit again. */
 	request_put(req, "here",
@@ -233,11 +237,11 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 	}
 	request_put(req, "notice", notice);
 	request_put(req, "notice_tone", status == HTTP_OK ? "info" : "warn");
-	json_put_bool(&req->data, "may_withdraw",
-		      req->is_operator && member_bool(view->row, "is_final") &&
-			      (str_is(verdict, "approve") || str_is(verdict, "edit")));
-	json_put_bool(&req->data, "has_filters", queue_put_filter(req));
-	json_put_bool(&req->data, "has_actions", true);
+	template_add_bool(req->data, "may_withdraw",
+			  req->is_operator && member_bool(view->row, "is_final") &&
+				  (str_is(verdict, "approve") || str_is(verdict, "edit")));
+	template_add_bool(req->data, "has_filters", queue_put_filter(req));
+	template_add_bool(req->data, "has_actions", true);
 	request_put_json(req, "review", view->row);
 	if (!closed) {
 		put_open(req, view, typed != nullptr);
@@ -267,8 +271,8 @@ static void show_empty_queue(struct ui_request *req)
 	const bool has_last = put_last(req);
 
 	put_returned(req, nullptr);
-	json_put_bool(&req->data, "has_actions", has_last);
-	json_put_bool(&req->data, "has_filters", queue_put_filter(req));
+	template_add_bool(req->data, "has_actions", has_last);
+	template_add_bool(req->data, "has_filters", queue_put_filter(req));
 	request_put_json(req, "n_decided",
 			 request_query(req, SQL(review_count_decided), req->reviewer));
 	request_page(req, HTTP_OK, "review", tr(req, "Review", nullptr));

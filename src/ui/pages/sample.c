@@ -19,13 +19,14 @@ bool sample_put_last(struct ui_request *req, const struct json *sample, const ch
 
 	if (!job_no)
 		return false;
-	json_open(&req->data, "last", '{');
-	request_put(req, "job_no", job_no);
-	request_put(req, "verdict", is_defect ? "defect" : "score");
-	request_put(req, "caption", job_view_caption(req, job_no));
-	request_put(req, "undo_path", undo_path);
-	json_put_bool(&req->data, "may_undo", !is_defect);
-	json_close(&req->data, '}');
+
+	struct template_data *last = template_add_object(req->data, "last");
+
+	template_add_chars(last, "job_no", job_no);
+	template_add_chars(last, "verdict", is_defect ? "defect" : "score");
+	template_add_chars(last, "caption", job_view_caption(req, job_no));
+	template_add_chars(last, "undo_path", undo_path);
+	template_add_bool(last, "may_undo", !is_defect);
 	return true;
 }
 
@@ -57,7 +58,7 @@ static void sample_get(struct ui_request *req)
 		sample_put_output(req, &view, request_link(req, "/sample", "job_no", view.job_no),
 				  nullptr);
 	request_put_json(req, "sample", sample);
-	json_put_bool(&req->data, "has_actions", has_output || has_last);
+	template_add_bool(req->data, "has_actions", has_output || has_last);
 	request_page(req, HTTP_OK, "sample", tr(req, "Daily sample", nullptr));
 }
 

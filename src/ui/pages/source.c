@@ -33,7 +33,7 @@ static int64_t find_start(struct ui_request *req, const struct source *source)
 
 		const int64_t found_at = (int64_t)(source->text.n - rest.n) + (found - rest.p);
 
-		json_put_int(&req->data, "next_from", found_at + 1);
+		template_add_int(req->data, "next_from", found_at + 1);
 		return long_sources_cut(source->text, found_at - LEAD_BYTES);
 	}
 	return page ? source_pages(source, page, page).at : long_sources_cut(source->text, at);
@@ -55,15 +55,16 @@ static void source_get(struct ui_request *req)
 
 	request_put(req, "job_no", view.job_no);
 	request_put(req, "q", request_field(req, "q"));
-	json_put_int(&req->data, "no", no);
-	json_put_str(&req->data, "source_title", source->title);
-	json_put_bool(&req->data, "is_missing", found < 0);
-	json_put_bool(&req->data, "has_pages", source_has_pages(source));
-	json_put_bool(&req->data, "has_excerpts", source->n_excerpt > 0);
-	json_put_int(&req->data, "at", at);
-	json_put_int(&req->data, "previous_at", at > PART_BYTES ? at - PART_BYTES : 0);
-	json_put_int(&req->data, "next_at", end < (int64_t)source->text.n ? end : 0);
-	long_sources_put_pieces(req, &(struct page_marks){.source = source}, span_between(at, end));
+	template_add_int(req->data, "no", no);
+	template_add_text(req->data, "source_title", source->title);
+	template_add_bool(req->data, "is_missing", found < 0);
+	template_add_bool(req->data, "has_pages", source_has_pages(source));
+	template_add_bool(req->data, "has_excerpts", source->n_excerpt > 0);
+	template_add_int(req->data, "at", at);
+	template_add_int(req->data, "previous_at", at > PART_BYTES ? at - PART_BYTES : 0);
+	template_add_int(req->data, "next_at", end < (int64_t)source->text.n ? end : 0);
+	long_sources_put_pieces(req->data, &(struct page_marks){.source = source},
+				span_between(at, end));
 	request_page(req, HTTP_OK, "source", tr(req, "Source: {id}", "id", source->id.p, nullptr));
 }
 

@@ -42,12 +42,14 @@ static void spending_get(struct ui_request *req)
 		return;
 	}
 	const char *query = request_link(req, "", "from", filter.from);
+	struct template_data *chosen = template_add_object(req->data, "filter");
 
 	query = request_link(req, query, "to", filter.to);
 	query = request_link(req, query, "period", filter.period);
 	query = request_link(req, query, "batch", filter.batch);
 	query = request_link(req, query, "model", filter.model);
-	json_put_raw(&req->data, "filter", spending_filter_json(req->a, &filter));
+	template_add_chars(chosen, "batch", filter.batch);
+	template_add_chars(chosen, "model", filter.model);
 	request_put(req, "query", *query ? query : nullptr);
 	request_put_json(req, "costs", costs);
 	json_free(costs);

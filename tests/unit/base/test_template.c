@@ -85,12 +85,52 @@ static void an_empty_expansion_takes_its_heading_along(void **state)
 			ARRAY_LEN(examples));
 }
 
+static void a_bounded_tree_copies_and_repairs_its_strings(void **state)
+{
+	struct template_room room = {.n_bytes = 100, .n_values = 100};
+	struct template_data *data = template_data_new_bounded(*state, &room);
+	struct buf out = BUF(100);
+	char text[] = "a";
+
+	template_add_chars(template_add_item(data, "rows"), "cell", text);
+	template_add_usd(data, "cost", 1500000);
+	template_add_chars(template_add_item(data, "rows"), "cell", "");
+	template_add_chars(template_add_item(data, "rows"), "cell", "\xC3<");
+	text[0] = 'b';
+	template_render(&(struct renderer){.is_html = true},
+			STR_OF("{{#rows}}{{#cell}}[{{.}}]{{/cell}}{{/rows}}{{cost}}"), data, &out);
+	assert_str(arena_take(*state, &out), "[a][\uFFFD&lt;]1.5");
+}
+
+static void a_bounded_tree_stops_at_its_limits(void **state)
+{
+	static const struct {
+		size_t n_values;
+		struct str text;
+		bool is_exceeded;
+	} cases[] = {{2, STR("cd"), false},
+		     {2, STR("cde"), true},
+		     {1, STR("c"), true},
+		     {2, STR("\0"), true}};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		struct template_room room = {.n_bytes = 4, .n_values = cases[i].n_values};
+		struct template_data *data = template_data_new_bounded(*state, &room);
+
+		template_add_chars(data, "first", "ab");
+		template_add_text(data, "second", cases[i].text);
+		assert_int_equal(room.is_exceeded, cases[i].is_exceeded);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		ARENA_TEST(tags_are_replaced_in_plain_text),
 		ARENA_TEST(html_is_escaped_and_keeps_its_lines),
 		ARENA_TEST(an_empty_expansion_takes_its_heading_along),
+		ARENA_TEST(a_bounded_tree_copies_and_repairs_its_strings),
+		ARENA_TEST(a_bounded_tree_stops_at_its_limits),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

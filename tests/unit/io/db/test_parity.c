@@ -231,11 +231,10 @@ static struct answers last_error(const char **arg)
 
 static struct answers login(const char **arg)
 {
-	struct json *value = arg[0] ? json_or_null(json_quote(arena, str_c(arg[0]))) : NULL;
-	const struct str suffix = format_value(&(struct ui_request){.a = arena}, "login", value);
+	const struct str suffix =
+		format_value(&(struct ui_request){.a = arena}, "login", str_c(arg[0]), false);
 	const char *in_c = arena_printf(arena, "Ann%.*s", STR_ARG(suffix)).p;
 
-	json_free(value);
 	return (struct answers){in_c, sql("select with_login('Ann', $1)", arg[0])};
 }
 
