@@ -40,6 +40,16 @@ int64_t long_sources_cut(struct str text, int64_t at)
 	return (int64_t)str_cut(text, (size_t)at).n;
 }
 
+bool long_sources_split_run(struct span *run, const struct source *source, int64_t offset)
+{
+	bool is_kept = false;
+
+	for (int i = 0; i < source->n_excerpt; i++)
+		is_kept |= split_run(
+			run, (struct span){offset + source->excerpt[i].at, source->excerpt[i].n});
+	return is_kept;
+}
+
 static void put_pages(struct template_data *out, struct page_marks *m, struct span span,
 		      bool is_kept)
 {
@@ -60,18 +70,13 @@ static void put_pages(struct template_data *out, struct page_marks *m, struct sp
 
 void long_sources_put_pieces(struct template_data *out, struct page_marks *m, struct span span)
 {
-	int64_t at = span.at;
+	for (int64_t at = span.at; at < span_end(span);) {
+		struct span run = span_between(at, span_end(span));
+		const bool is_kept = long_sources_split_run(&run, m->source, 0);
 
-	for (int i = 0; i < m->source->n_excerpt; i++) {
-		const struct span kept = span_overlap(m->source->excerpt[i], span);
-
-		if (kept.n <= 0)
-			continue;
-		put_pages(out, m, span_between(at, kept.at), false);
-		put_pages(out, m, kept, true);
-		at = span_end(kept);
+		put_pages(out, m, run, is_kept);
+		at = span_end(run);
 	}
-	put_pages(out, m, span_between(at, span_end(span)), false);
 }
 
 /* Lists as many excerpts as there is @room for, and reduces that. */

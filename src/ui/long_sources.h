@@ -22,6 +22,9 @@ int64_t page_mark_at(struct page_marks *, int64_t at);
 /* Returns an offset at or shortly before @at where @text can be cut, if possible between words. */
 int64_t long_sources_cut(struct str text, int64_t at);
 
+/* Like split_run(), for the excerpts of a source that begins at @offset in the run's text. */
+bool long_sources_split_run(struct span *run, const struct source *, int64_t offset);
+
 /* Adds `pieces`, the data of source_pieces.html, for a @span of the source. */
 void long_sources_put_pieces(struct template_data *out, struct page_marks *, struct span span);
 

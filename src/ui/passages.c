@@ -9,14 +9,34 @@
 #include "rendering.h"
 #include "values.h"
 
+#include <sys/param.h>
+
 enum { CONTEXT_BYTES = 60, BEGINNING_BYTES = 240, LONG_BYTES = 2000 };
+
+/* What span[i] of a quote is: flagged, inserted, or the empty place of a deletion. */
+struct passage {
+	const struct json *mark;
+	struct str deleted;
+};
 
 struct quote {
 	struct ui_request *req;
+	struct str text;
+	struct span *span; /* ascending, without overlaps */
+	struct passage *passage;
+	int n, next;
+	bool has_pin;		    /* of the next passage */
+	bool trims_context;	    /* the text between passages goes through put_context() */
 	struct template_data *runs; /* the list that is being filled */
 	size_t n_bytes;
 	bool is_abridged;
 };
+
+static struct quote quote_new(struct ui_request *req, struct str text, int n_max)
+{
+	return (struct quote){req, text, .span = arena_array(req->a, struct span, n_max),
+			      .passage = arena_array(req->a, struct passage, n_max)};
+}
 
 static void put_summary(struct template_data *out, const struct quote *q)
 {
@@ -50,81 +70,63 @@ static void put_context(struct quote *q, struct str text, bool follows, bool pre
 	q->is_abridged = true;
 }
 
-/* ---- Markdown ---- */
-
-/* What span[i] of a rendered text is: flagged, inserted, or the empty place of a deletion. */
-struct passage {
-	const struct json *mark;
-	struct str deleted;
-};
-
-struct passages {
-	struct quote quote;
-	struct str text;
-	struct span *span; /* ascending, without overlaps */
-	struct passage *passage;
-	int n, next;
-	bool has_pin; /* of the next passage */
-};
-
-static struct passages passages_new(struct ui_request *req, struct str text, size_t n_max)
+/* Moves past the passages that end by byte @at, and adds a run for each empty one. */
+static void put_empty_passages(struct quote *q, int64_t at)
 {
-	return (struct passages){.quote.req = req,
-				 .text = text,
-				 .span = arena_array(req->a, struct span, n_max),
-				 .passage = arena_array(req->a, struct passage, n_max)};
-}
+	for (; q->next < q->n && span_end(q->span[q->next]) <= at; q->next++) {
+		const struct passage *p = &q->passage[q->next];
 
-static void put_rendered_runs(void *context, struct template_data *runs, struct span span,
-			      struct str shown)
-{
-	struct passages *p = context;
-
-	p->quote.runs = runs;
-	for (int64_t at = span.at;;) {
-		for (; p->next < p->n && span_end(p->span[p->next]) <= at; p->next++) {
-			if (p->passage[p->next].deleted.p)
-				put_run(&p->quote, "deleted", p->passage[p->next].deleted, nullptr);
-			p->has_pin = false;
-		}
-		if (at == span_end(span) && !shown.p)
-			return;
-		const struct span next =
-			p->next < p->n ? p->span[p->next] : (struct span){INT32_MAX, 0};
-		const bool is_inside =
-			next.n && next.at <= (shown.p && span.n ? span_end(span) - 1 : at);
-		const int64_t edge = is_inside ? span_end(next) : next.at;
-		const int64_t end = shown.p || edge > span_end(span) ? span_end(span) : edge;
-		const struct json *mark = is_inside ? p->passage[p->next].mark : nullptr;
-
-		put_run(&p->quote,
-			!is_inside   ? "kept"
-			: !mark	     ? "inserted"
-			: p->has_pin ? "continued"
-				     : "flagged",
-			shown.p ? shown : span_text(p->text, span_between(at, end)), mark);
-		p->has_pin |= is_inside;
-		shown = str_c(nullptr);
-		at = end;
+		if (!q->span[q->next].n && (p->mark || p->deleted.p))
+			put_run(q, p->mark ? "flagged" : "deleted", p->deleted, p->mark);
+		q->has_pin = false;
 	}
 }
 
-static bool put_rendered(struct passages *p, struct template_data *out, bool may_abridge)
+static void put_runs(void *quote, struct template_data *runs, struct span span, struct str shown)
 {
-	struct rendering r = {.req = p->quote.req,
-			      .text = p->text,
-			      .field.n = (int64_t)p->text.n,
-			      .mark = p->span,
-			      .n_mark = p->n,
+	struct quote *q = quote;
+
+	q->runs = runs;
+	put_empty_passages(q, span.at);
+	while (span.n > 0 || shown.p) {
+		const struct span next = q->next < q->n ? q->span[q->next] : (struct span){0, 0};
+		struct span run = span;
+		const bool is_inside = shown.p ? next.n && next.at < run.at + MAX(run.n, 1)
+					       : split_run(&run, next);
+		const struct str text = shown.p ? shown : span_text(q->text, run);
+		const struct json *mark = is_inside ? q->passage[q->next].mark : nullptr;
+
+		if (mark)
+			put_run(q, q->has_pin ? "continued" : "flagged", text, mark);
+		else if (!is_inside && q->trims_context)
+			put_context(q, text, q->next > 0, q->next < q->n);
+		else
+			put_run(q, is_inside ? "inserted" : "kept", text, nullptr);
+		q->has_pin |= is_inside;
+		shown = str_c(nullptr);
+		span = span_between(span_end(run), span_end(span));
+		put_empty_passages(q, span.at);
+	}
+}
+
+/* ---- Markdown ---- */
+
+static bool put_rendered(struct quote q, struct template_data *out, bool may_abridge)
+{
+	struct rendering r = {.req = q.req,
+			      .text = q.text,
+			      .field.n = (int64_t)q.text.n,
+			      .mark = q.span,
+			      .n_mark = q.n,
 			      .may_abridge = may_abridge,
-			      .put_runs = put_rendered_runs,
-			      .context = p};
+			      .put_runs = put_runs,
+			      .context = &q};
 
 	if (!rendering_put(out, &r))
 		return false;
-	p->quote.is_abridged = r.is_abridged;
+	q.is_abridged = r.is_abridged;
 	template_add_bool(out, "is_passage", true);
-	put_summary(out, &p->quote);
+	put_summary(out, &q);
 	return true;
 }
 
@@ -184,35 +186,18 @@ struct placed_changes passages_place_changes(struct arena *a, enum output_format
 	return all;
 }
 
-static struct passages find_changes(struct ui_request *req, struct str before, struct str after,
-				    const struct diff *run, int n)
+static struct quote find_changes(struct ui_request *req, struct str before, struct str after,
+				 const struct diff *run, int n)
 {
 	const struct placed_changes all =
 		passages_place_changes(req->a, OUTPUT_MARKDOWN, before, run, n);
-	struct passages p = passages_new(req, after, (size_t)n);
+	struct quote q = quote_new(req, after, n);
 
-	for (; p.n < all.n; p.n++) {
-		p.span[p.n] = all.change[p.n].span;
-		p.passage[p.n].deleted = all.change[p.n].deleted;
+	for (; q.n < all.n; q.n++) {
+		q.span[q.n] = all.change[q.n].span;
+		q.passage[q.n].deleted = all.change[q.n].deleted;
 	}
-	return p;
-}
-
-static struct passages find_marks(struct ui_request *req, struct str text, const struct json *marks)
-{
-	struct passages p = passages_new(req, text, json_size(marks));
-
-	for (size_t i = 0; i < json_size(marks); i++) {
-		const struct json *mark = json_item(marks, i);
-		const int64_t done = p.n ? span_end(p.span[p.n - 1]) : 0;
-
-		p.span[p.n] = span_overlap(
-			(struct span){member_int(mark, "at"), member_int(mark, "length")},
-			span_between(done, (int64_t)text.n));
-		p.passage[p.n].mark = mark;
-		p.n += p.span[p.n].n > 0;
-	}
-	return p;
+	return q;
 }
 
 /* ---- any format ---- */
@@ -271,12 +256,10 @@ void passages_put_changes(struct ui_request *req, struct template_data *out, con
 	const struct diff *run = diff_phrases(req->a, before, after, &n);
 	struct template_data *quoted = template_add_object(out, key);
 
-	if (format == TEXT_MARKDOWN) {
-		struct passages changes = find_changes(req, before, after, run, n);
+	if (format == TEXT_MARKDOWN &&
+	    put_rendered(find_changes(req, before, after, run, n), quoted, true))
+		return;
 
-		if (put_rendered(&changes, quoted, true))
-			return;
-	}
 	struct quote q = {req, .runs = template_add_list(quoted, "runs")};
 
 	for (int i = 0; i < n; i++) {
@@ -312,59 +295,50 @@ void passages_put_brief_changes(struct ui_request *req, struct template_data *ou
 		passages_put_changes(req, out, key, TEXT_PLAIN, old, new);
 }
 
-/* Takes up to @n bytes from *rest, without splitting a character. */
-static struct str take(struct str *rest, int64_t n)
+/* Where marks overlap, the later one begins at the end of the earlier one. No character is split.
+ * Markdown loses the empty marks, because rendering.c would take them for deletions. */
+static struct quote find_marks(struct ui_request *req, enum text_form format, struct str text,
+			       const struct json *marks)
 {
-	const struct str taken = str_cut(*rest, n > 0 ? (size_t)n : 0);
+	const int n = (int)json_size(marks);
+	struct quote q = quote_new(req, text, n);
 
-	*rest = str_sub(*rest, taken.n, rest->n);
-	return taken;
+	for (int i = 0; i < n; i++)
+		q.span[i] = (struct span){member_int(json_item(marks, i), "at"),
+					  member_int(json_item(marks, i), "length")};
+	if (format == TEXT_TYPED)
+		q.text = json_readable_marked(req->a, tree_of(req->a, text), q.span, n);
+	for (int i = 0; i < n; i++) {
+		const int64_t at = MAX(q.span[i].at, q.n ? span_end(q.span[q.n - 1]) : 0);
+		const size_t from = str_cut(q.text, (size_t)at).n;
+		const size_t to = str_cut(q.text, (size_t)MAX(span_end(q.span[i]), at)).n;
+
+		q.span[q.n] = span_between((int64_t)from, (int64_t)to);
+		q.passage[q.n].mark = json_item(marks, i);
+		q.n += to > from || format != TEXT_MARKDOWN;
+	}
+	return q;
 }
 
-/* Where marks overlap, the later one begins at the end of the earlier one. */
 void passages_put_marks(struct ui_request *req, struct template_data *out, const char *key,
 			enum text_form format, struct str text, const struct json *marks,
 			bool may_abridge)
 {
 	struct template_data *quoted = template_add_object(out, key);
 
-	if (format == TEXT_MARKDOWN) {
-		struct passages flagged = find_marks(req, text, marks);
+	if (format == TEXT_MARKDOWN &&
+	    put_rendered(find_marks(req, format, text, marks), quoted, may_abridge))
+		return;
 
-		if (put_rendered(&flagged, quoted, may_abridge))
-			return;
-	}
-	const int n = (int)json_size(marks);
-	struct span *span = arena_array(req->a, struct span, n);
+	struct quote q = find_marks(req, format == TEXT_TYPED ? format : TEXT_PLAIN, text, marks);
+	const bool is_cut = may_abridge && !q.n && q.text.n > BEGINNING_BYTES;
+	const struct str shown = is_cut ? str_cut(q.text, BEGINNING_BYTES) : q.text;
 
-	for (int i = 0; i < n; i++)
-		span[i] = (struct span){member_int(json_item(marks, i), "at"),
-					member_int(json_item(marks, i), "length")};
-	if (format == TEXT_TYPED)
-		text = json_readable_marked(req->a, tree_of(req->a, text), span, n);
-
-	struct quote q = {req, .runs = template_add_list(quoted, "runs")};
-	struct str rest = text;
-
-	for (int i = 0; i < n; i++) {
-		const struct json *mark = json_item(marks, i);
-		const int64_t at = span[i].at, end = span_end(span[i]);
-		const struct str between = take(&rest, at - (int64_t)(text.n - rest.n));
-
-		if (may_abridge)
-			put_context(&q, between, i > 0, true);
-		else
-			put_run(&q, "kept", between, nullptr);
-		put_run(&q, "flagged", take(&rest, end - (int64_t)(text.n - rest.n)), mark);
-	}
-	if (may_abridge && json_size(marks)) {
-		put_context(&q, rest, true, false);
-	} else if (may_abridge && rest.n > BEGINNING_BYTES) {
-		put_run(&q, "kept", take(&rest, BEGINNING_BYTES), nullptr);
+	q.trims_context = may_abridge && q.n;
+	q.is_abridged = is_cut;
+	put_runs(&q, template_add_list(quoted, "runs"), (struct span){.n = (int64_t)shown.n},
+		 str_c(nullptr));
+	if (is_cut)
 		put_run(&q, "kept", STR_OF("…"), nullptr);
-		q.is_abridged = true;
-	} else {
-		put_run(&q, "kept", rest, nullptr);
-	}
 	put_summary(quoted, &q);
 }

@@ -8,6 +8,17 @@
 #include "core/job/profile.h"
 #include "request.h"
 
+/* Ends *run at the first edge of @span inside it, and returns whether @span covers what is left.
+ * A page splits a text by passing each of its spans for each run, so the spans may overlap. */
+static inline bool split_run(struct span *run, struct span span)
+{
+	const int64_t edge = span.at <= run->at ? span_end(span) : span.at;
+
+	if (edge > run->at && edge < span_end(*run))
+		run->n = edge - run->at;
+	return span.at <= run->at && edge > run->at;
+}
+
 /* A typed text is given as its JSON, with marks in its flat text, and is quoted with its keys. */
 enum text_form { TEXT_PLAIN, TEXT_MARKDOWN, TEXT_TYPED };
 

@@ -121,16 +121,6 @@ void runs_find_passages(struct layout *l, const struct json *findings)
 
 /* ---- text ---- */
 
-/* Whether @span covers byte @at. Moves *end back to the next edge of the span. */
-static bool covers(struct span span, int64_t at, int64_t *end)
-{
-	const int64_t edge = span.at <= at ? span_end(span) : span.at;
-
-	if (edge > at && edge < *end)
-		*end = edge;
-	return span.at <= at && edge > at;
-}
-
 /* Returns the offset of byte @at in the current part, in the UTF-16 units of JavaScript. */
 static int64_t offset_in_editor(struct layout *l, int64_t at)
 {
@@ -178,9 +168,9 @@ void runs_put_omissions(struct layout *l, struct template_data *runs, int64_t at
 					  rest->change->deleted);
 }
 
-/* Adds the run that begins at @at, and returns its end: the next edge of a change, flag, citation
- * or figure. If there is a text to be @shown in place of the source, the run ends at @end. */
-static int64_t put_run(struct layout *l, struct template_data *runs, int64_t at, int64_t end,
+/* Adds the first run of @span, and returns its end: the next edge of a change, flag, citation
+ * or figure. If there is a text to be @shown in place of the source, it is all one run. */
+static int64_t put_run(struct layout *l, struct template_data *runs, struct span span,
 		       struct str shown)
 {
 	const struct draft_figure *figure = l->figures.figure;
@@ -188,55 +178,55 @@ static int64_t put_run(struct layout *l, struct template_data *runs, int64_t at,
 	const struct citation *citation = l->citations.item;
 	int passage_no = 0;
 
-	if (shown.p && end > at)
-		at = end - 1;
-	runs_put_omissions(l, runs, at);
+	if (shown.p && span.n > 0) /* its last byte decides how it is marked */
+		span = (struct span){span_end(span) - 1, 1};
+	runs_put_omissions(l, runs, span.at);
 
 	struct template_data *run = template_add_object(runs, nullptr);
 	struct template_data *flagged_by = template_add_list(run, "flagged_by");
 
 	template_add_bool(run, "is_added",
-			  l->changes.n && covers(l->changes.change->span, at, &end));
+			  l->changes.n && split_run(&span, l->changes.change->span));
 	for (const struct flag *flag = l->flag; flag < l->flag + l->n_flag; flag++) {
-		if (!covers(flag->span, at, &end))
+		if (!split_run(&span, flag->span))
 			continue;
 		template_add_int(flagged_by, nullptr, flag->remark->no);
 		if (!worst || flag->remark->is_serious)
 			worst = flag->remark;
 	}
-	while (l->next_citation < l->citations.n && span_end(citation[l->next_citation].span) <= at)
+	while (l->next_citation < l->citations.n &&
+	       span_end(citation[l->next_citation].span) <= span.at)
 		l->next_citation++;
 	if (l->next_citation < l->citations.n &&
-	    covers(citation[l->next_citation].span, at, &end)) {
+	    split_run(&span, citation[l->next_citation].span)) {
 		passage_no = l->citation_passage[l->next_citation];
 		if (!passage_no)
-			template_add_int(run, "lookup_cursor", end - l->part.at);
+			template_add_int(run, "lookup_cursor", span_end(span) - l->part.at);
 	}
-	while (l->next_figure < l->figures.n && span_end(figure[l->next_figure].span) <= at)
+	while (l->next_figure < l->figures.n && span_end(figure[l->next_figure].span) <= span.at)
 		l->next_figure++;
 	if (!passage_no && l->next_figure < l->figures.n &&
 	    (!worst || l->figure_passage[l->next_figure]) &&
-	    covers(figure[l->next_figure].span, at, &end)) {
+	    split_run(&span, figure[l->next_figure].span)) {
 		put_figure(l, run, "figure", l->next_figure);
 		passage_no = l->figure_passage[l->next_figure];
 	} else {
 		template_add_json(run, "figure", nullptr);
 	}
 	template_add_int(run, "passage_no", passage_no);
-	runs_put_pins(l, run, at);
+	runs_put_pins(l, run, span.at);
 	template_add_chars(run, "tone", worst ? remark_tone(worst) : nullptr);
-	template_add_text(run, "run",
-			  shown.p ? shown : span_text(l->view->text.text, span_between(at, end)));
-	return end;
+	template_add_text(run, "run", shown.p ? shown : span_text(l->view->text.text, span));
+	return span_end(span);
 }
 
 static void put_runs_of(void *layout, struct template_data *runs, struct span span,
 			struct str shown)
 {
 	if (shown.p)
-		put_run(layout, runs, span.at, span_end(span), shown);
+		put_run(layout, runs, span, shown);
 	for (int64_t at = span.at; !shown.p && at < span_end(span);)
-		at = put_run(layout, runs, at, span_end(span), shown);
+		at = put_run(layout, runs, span_between(at, span_end(span)), shown);
 	runs_put_omissions(layout, runs, span_end(span));
 }
 

@@ -548,33 +548,17 @@ static struct span next_shown(const struct panel *panel, int64_t at)
 	return first;
 }
 
-/* Whether byte @at of a source's panel is in an excerpt. Moves *end back to where that changes. */
-static bool is_in_excerpt(const struct panel *panel, int64_t at, int64_t *end)
-{
-	const struct source *source = panel->marks.source;
-
-	for (int i = 0; i < source->n_excerpt; i++) {
-		const int64_t from = panel->source_at + source->excerpt[i].at;
-		const int64_t to = from + source->excerpt[i].n;
-
-		if (to > at) {
-			*end = MIN(*end, from <= at ? to : from);
-			return from <= at;
-		}
-	}
-	return false;
-}
-
 /* Adds the first run from @from on, and returns its end: the next edge of a passage, an excerpt or
  * a page. */
 static int64_t put_run(struct sources *s, struct template_data *out, struct panel *panel,
 		       int64_t from)
 {
-	const struct span shown = next_shown(panel, from);
-	const int64_t at = shown.at;
-	int64_t end = span_end(shown);
-	const bool is_in_source = panel->marks.source && at >= panel->source_at && shown.n > 0;
-	const bool is_unseen = is_in_source && s->spec->excerpts && !is_in_excerpt(panel, at, &end);
+	struct span span = next_shown(panel, from);
+	const int64_t at = span.at;
+	const bool is_in_source = panel->marks.source && at >= panel->source_at && span.n > 0;
+	const bool is_unseen =
+		is_in_source && s->spec->excerpts &&
+		!long_sources_split_run(&span, panel->marks.source, panel->source_at);
 	struct template_data *item = template_add_item(out, "runs");
 	struct template_data *within = template_add_list(item, "within");
 
@@ -586,6 +570,8 @@ static int64_t put_run(struct sources *s, struct template_data *out, struct pane
 	template_add_int(item, "page_no",
 			 is_in_source ? page_mark_at(&panel->marks, at - panel->source_at) : 0);
 	for (const struct passage *p = panel->passages; p; p = p->next) {
+		if (split_run(&span, p->span) && p->match != MATCH_ABSENT)
+			template_add_int(within, nullptr, p->no);
 		if (p->span.at != at)
 			continue;
 
@@ -595,23 +581,14 @@ static int64_t put_run(struct sources *s, struct template_data *out, struct pane
 		template_add_text(start, "quote", p->quote);
 		template_add_chars(start, "match", match_names[p->match]);
 	}
-	for (const struct passage *p = panel->passages; p; p = p->next) {
-		if (p->span.at > at) {
-			end = MIN(end, p->span.at);
-		} else if (span_end(p->span) > at) {
-			end = MIN(end, span_end(p->span));
-			if (p->match != MATCH_ABSENT)
-				template_add_int(within, nullptr, p->no);
-		}
-	}
 	template_add_bool(item, "is_title", at < panel->title_end);
 
-	const struct str run = span_text(panel->whole, span_between(at, end));
+	const struct str run = span_text(panel->whole, span);
 	const int64_t form_feed = str_find(run, STR_OF("\f"), 0);
 
 	template_add_bool(item, "is_unseen", is_unseen && str_trim(run).n);
 	template_add_text(item, "run", form_feed < 0 ? run : str_sub(run, 0, (size_t)form_feed));
-	return form_feed < 0 ? end : at + form_feed + 1;
+	return form_feed < 0 ? span_end(span) : at + form_feed + 1;
 }
 
 static void put_notes(struct template_data *out, const struct panel *panel)
