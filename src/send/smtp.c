@@ -420,7 +420,7 @@ static struct smtp_result perform(struct dialog *d)
 
 	curl_easy_setopt(s->easy, CURLOPT_DEBUGDATA, nullptr);
 	curl_easy_setopt(s->easy, CURLOPT_NOPROGRESS, 1L);
-	curl_easy_setopt(s->easy, CURLOPT_MAIL_RCPT, nullptr);
+	curl_easy_setopt(s->easy, CURLOPT_MAIL_RCPT, (struct curl_slist *)nullptr);
 	curl_slist_free_all(recipients);
 	if (d->refusal.code) {
 		json_close(&d->refused, ']');
