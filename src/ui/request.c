@@ -285,7 +285,7 @@ void request_fragment(struct ui_request *req, int status, const char *template)
 {
 	const struct renderer renderer = {.is_html = true,
 					  .context = req,
-					  .format_text = format_for_page,
+					  .format = format_for_page,
 					  .translate = translate_for_page,
 					  .partial = partial_for_page};
 	struct buf html = BUF(PAGE_BYTES_MAX);

@@ -69,11 +69,8 @@ void template_add_members(struct template_data *, const struct json *object,
 struct renderer {
 	bool is_html; /* every value and translation is escaped */
 	void *context;
-	/* Set one of these two. The first needs data from template_data_of_json(). The second gets
-	 * the text that {{name}} would show. */
-	struct str (*format)(void *context, const char *format, const struct json *value);
-	struct str (*format_text)(void *context, const char *format, struct str text,
-				  bool is_number);
+	/* It gets the text that {{name}} would show. */
+	struct str (*format)(void *context, const char *format, struct str text, bool is_number);
 	struct str (*translate)(void *context, const char *english);
 	struct str (*partial)(void *context, const char *name);
 	/* If set, it writes each {{name}} in place of the data. If it writes nothing for a tag that

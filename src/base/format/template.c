@@ -215,12 +215,9 @@ static void put_value(const struct renderer *renderer, struct str expression,
 	struct str text = value->text;
 	char format[NAME_BYTES_MAX];
 
-	if (expression.p && renderer->format_text)
-		text = renderer->format_text(renderer->context, terminated(expression, format),
-					     text, value->is_number);
-	else if (expression.p)
-		text = renderer->format(renderer->context, terminated(expression, format),
-					value->json);
+	if (expression.p)
+		text = renderer->format(renderer->context, terminated(expression, format), text,
+					value->is_number);
 	put_text(renderer, text, out);
 }
 

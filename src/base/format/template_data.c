@@ -136,7 +136,6 @@ static void fill_from_json(struct template_data *value, const struct json *json)
 {
 	char digits[JSON_INT_BYTES];
 
-	value->json = value->room ? nullptr : json;
 	switch (json_kind(json)) {
 	case JSON_NULL:
 		value->is_true = false;

@@ -11,7 +11,6 @@ struct template_data {
 	struct str name; /* absent unless it is a member of an object */
 	struct str text; /* absent unless it is a string or a number */
 	bool is_true, is_list, is_number;
-	const struct json *json; /* what it was made from; NULL in a bounded tree */
 	struct template_data *child, *last_child, *next;
 	struct arena *arena;
 	struct template_room *room; /* NULL unless the tree is bounded */

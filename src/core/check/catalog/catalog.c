@@ -149,12 +149,15 @@ static struct str required_entry(void *context, const char *key)
 	return entry;
 }
 
-static struct str format_number(void *context, const char *format, const struct json *value)
+static struct str format_number(void *context, const char *format, struct str text, bool is_number)
 {
 	struct wording *wording = context;
+	int64_t n;
 
+	if (!is_number || !str_to_int(text, INT64_MIN, INT64_MAX, &n))
+		return text;
 	buf_clear(&wording->number);
-	buf_number(&wording->number, json_int(value));
+	buf_number(&wording->number, n);
 	return buf_view(&wording->number);
 }
 
