@@ -59,7 +59,7 @@ static void compare_variables(struct revision approved, struct revision later, s
 
 		if (!is_same_value(old, new))
 			add_gap(gaps, (struct approval_gap){GAP_VARIABLE, .name = new->typed.name});
-		else if (new->typed.value.n &&is_newly_printed(approved, old, later, new))
+		else if (new->typed.value.n && is_newly_printed(approved, old, later, new))
 			add_gap(gaps,
 				(struct approval_gap){GAP_NEWLY_PRINTED, .name = new->typed.name});
 	}

@@ -235,7 +235,7 @@ static void keep_changed_values(struct arena *a, struct str *before, struct str 
 					  STR_ARG(one->after->json));
 		}
 		buf_printf(&old, "%s%.*s", old.n && was.n ? "\n" : "", STR_ARG(was));
-		buf_printf(&new, "%s%.*s", new.n &&is.n ? "\n" : "", STR_ARG(is));
+		buf_printf(&new, "%s%.*s", new.n && is.n ? "\n" : "", STR_ARG(is));
 	}
 	*before = arena_take(a, &old);
 	*after = arena_take(a, &new);

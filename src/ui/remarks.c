@@ -262,7 +262,7 @@ static bool keeps_flag(const struct layout *l, struct comparison texts, struct s
 	const struct json_node *new = values_counterpart(old, values_root(texts.edited));
 
 	if (!new || old->kind != JSON_STRING || !old->text.n)
-		return new != nullptr &&str_eq(old->json, new->json);
+		return new != nullptr && str_eq(old->json, new->json);
 	texts.draft = text_normalize(a, old->text);
 	texts.edit = text_normalize(a, new->text);
 	return keeps_passage(a, texts,

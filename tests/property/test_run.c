@@ -365,7 +365,7 @@ static const char *missing_case(void)
 			return move;
 		}
 	}
-	for (int class = 0; class < N_RESPONSE_CLASSES; class ++)
+	for (int class = 0; class < N_RESPONSE_CLASSES; class++)
 		if (!was_class_stored[class])
 			return response_class_names[class];
 	for (int reason = 0; reason < N_PARK_REASONS; reason++)

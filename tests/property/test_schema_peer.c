@@ -31,7 +31,7 @@ static bool is_kept(const struct json_node *old, const struct json_node *new, bo
 		if (!is_kept(child, json_node_step(new, step), is_valid))
 			return false;
 	}
-	return old->kind == new->kind &&str_eq(old->text, new->text) &&
+	return old->kind == new->kind && str_eq(old->text, new->text) &&
 	       new->n_child <= old->n_child;
 }
 

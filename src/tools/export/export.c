@@ -30,8 +30,7 @@ struct columns {
 	int n, cap;
 };
 
-struct export
-{
+struct export {
 	struct arena *a;
 	enum export_format format;
 	FILE *spool; /* one row per line */

@@ -335,7 +335,7 @@ static bool replaces(const struct placed *new, const struct placed *old)
 		return old->is_duration || (old->kind == INTERPRETATION_NUMBER && n_neighbor == 2);
 	if (is_small(new))
 		return n_neighbor + (size_gap == 0) >= 2 ||
-		       (new->unit.n &&str_eq(new->unit, old->unit));
+		       (new->unit.n && str_eq(new->unit, old->unit));
 	if (new->kind == INTERPRETATION_CODE && old->kind < INTERPRETATION_CODE)
 		return n_neighbor > 0;
 	return n_neighbor > 0 || size_gap <= 1;

@@ -81,8 +81,7 @@ static struct schema_violation violation_of(struct arena *a, const struct value_
 
 	if (b->id == MSG_missing_member) {
 		path = json_path_member(a, path, b->text);
-	      public
-		= json_path_member(a, public, b->text);
+		public = json_path_member(a, public, b->text);
 	}
 	return (struct schema_violation){.node = b->node,
 					 .path = path,

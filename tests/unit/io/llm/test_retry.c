@@ -111,7 +111,7 @@ static int n_attempts_without_probes(enum response_class class, int64_t retry_af
 
 static void without_probes_a_bad_request_gets_as_many_attempts(void **state)
 {
-	for (enum response_class class = 0; class < N_RESPONSE_CLASSES; class ++)
+	for (enum response_class class = 0; class < N_RESPONSE_CLASSES; class++)
 		if (retry_may_be_request_error(class))
 			assert_int_equal(n_attempts_without_probes(class, -1),
 					 n_attempts_at(class, 0));
