@@ -17,8 +17,13 @@ from ui import WebUI
 AS_BEFORE = """
     ALTER FUNCTION draftmill.keeping_empty_source RENAME TO set_aside;
     CREATE FUNCTION draftmill.keeping_empty_source(jobs draftmill.new_job[]) RETURNS SETOF bigint
-    LANGUAGE sql AS 'SELECT job_no FROM unnest(jobs) WHERE default_source IS NOT NULL'"""
+    LANGUAGE sql AS 'SELECT job_no FROM unnest(jobs) WHERE default_source IS NOT NULL';
+    ALTER FUNCTION draftmill.are_plain_jobs RENAME TO also_set_aside;
+    CREATE FUNCTION draftmill.are_plain_jobs(jobs draftmill.new_job[]) RETURNS boolean
+    RETURN false"""
 AS_NOW = """
+    DROP FUNCTION draftmill.are_plain_jobs;
+    ALTER FUNCTION draftmill.also_set_aside RENAME TO are_plain_jobs;
     DROP FUNCTION draftmill.keeping_empty_source;
     ALTER FUNCTION draftmill.set_aside RENAME TO keeping_empty_source"""
 
@@ -206,6 +211,8 @@ def test_an_old_id_is_recognized_after_its_month_was_dropped(own_stack):
     desk.erase("erased")
     drain(own_stack)
     own_stack.sql("SET session_replication_role = replica; TRUNCATE draftmill.job; RESET ALL")
+    desk.produce("same")  # Alone in its commit, it must not pass for a plain job.
+    drain(own_stack)
     desk.produce("revised", revision=1)
     desk.write(desk.row("erased"), desk.row("same"))
     assert desk.jobs() == [("revised", "", 1)]
