@@ -39,12 +39,14 @@ JOBS = {
     "typed": ("released", None, ("released", "no_issues")),
     "long": ("released", None, ("released", "no_issues")),  # its source was read in parts
     "partly-sent": ("released", None, ("released", "standard_text")),
+    "paid-later": ("canceled", None, ("canceled", "filtered")),  # by a later file
     # waiting for a person, or for a worker to act on what a person did
     "held": ("held", None, ("released", "no_issues")),
     "releasing": ("held", None, ("released", "no_issues")),
     "in-review": ("needs_review", None, ("released", "approve")),
     "decided": ("needs_review", None, ("released", "approve")),
     "typed-in-review": ("needs_review", None, ("released", "edit")),
+    "cited": ("needs_review", None, ("released", "approve")),  # it has evidence members
     "in-doubt": ("needs_review", None, ("needs_review", "opted_out")),
     # with a worker that was killed
     "unpublished": ("released", "outcome", ("released", "oneshot")),
@@ -73,6 +75,7 @@ ADDED_IN = {"no-key": "0.2.0", "disputed": "0.5.0", "changed": "0.5.0", "ruling"
 ADDED_IN |= dict.fromkeys(
     ("typed", "typed-in-review", "long", "reading", "traced", "partly-sent", "in-doubt"), "0.7.0"
 )
+ADDED_IN |= dict.fromkeys(("paid-later", "cited"), "0.8.0")
 BEFORE_0_3_0 = {"erased": ("released", None, ("released", "no_issues"))}
 
 # What some of those jobs contain.
@@ -83,6 +86,7 @@ LISTING = {
     "price": 149,
 }
 FACTS = {1: "The warden of Alder is Moss", 30: "The warden of Cedar is Wren"}  # by page
+DUTIES = {1: "The Tenant shall pay the rent.", 2: "The Landlord shall keep the roof."}  # by page
 TRACE, PARENT_SPAN = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 REACHED, DEFERRED = "reached@example.com", "deferred@example.com"
 

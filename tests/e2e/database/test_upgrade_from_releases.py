@@ -11,6 +11,7 @@ import released
 import verify
 from batch_sim import BatchSim
 from emails import schema_version, sending
+from exports import Export, invoice
 from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, count, drain, n_left
 from receiver import Receiver
@@ -141,6 +142,9 @@ def test_its_database_is_migrated_and_its_jobs_finish(release, new):
                 assert_no_part_is_read_twice(stack)
                 assert_the_trace_continues(receiver)
                 assert_no_recipient_gets_a_second_email(stack)
+            if not released.predates(release, "0.8.0"):
+                assert_evidence_is_whole(stack)
+                assert_an_older_file_is_refused(stack)
         assert_all_spending_is_shown(stack)
 
         assert set(stack.sql(HASHES)) > hashes
@@ -208,6 +212,17 @@ def assert_typed_outputs_are_whole(stack):
     assert dict(found) == {"typed": released.LISTING, "typed-in-review": EDITED_LISTING}
 
 
+def assert_evidence_is_whole(stack):
+    ((fields,),) = stack.sql("SELECT fields FROM draftmill.v_output WHERE id = 'cited'")
+    assert {item["page"]: item["quote"] for item in fields["obligations"]} == released.DUTIES
+
+
+def assert_an_older_file_is_refused(stack):
+    mails = Export(stack, "invoices", hold=True)
+    counts = mails.submit("monday", [invoice("paid-later")], "--dry-run", status=None)
+    assert "--restore" in json.dumps(counts["error"])
+
+
 def assert_no_part_is_read_twice(stack):
     """The interrupted job ends like the one that the release finished."""
     finished, continued = stack.sql(
@@ -264,6 +279,8 @@ def finish(stack, jobs):
         stack.sql("SELECT draftmill.release_batch(%s, 'Maya')", [name])
     set_undo_seconds(stack, 0)
     decide(stack, review_of(stack, "in-review"), "approve", reviewer="Ana")
+    if "cited" in jobs:
+        decide(stack, review_of(stack, "cited"), "approve", reviewer="Ana")
     if "typed-in-review" in jobs:
         review = review_of(stack, "typed-in-review")
         decide(stack, review, "edit", reviewer="Ana", fields=EDITED_LISTING)
