@@ -24,10 +24,9 @@ def crash_stack(proxied=None, **settings):
         stack.settings.update(
             QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{stack.folder}/state", **settings
         )
-        stack.start_pg()
+        stack.start_migrated_pg()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
-        stack.migrate()
         if proxied:
             stack.start_proxy(proxied)
         yield stack

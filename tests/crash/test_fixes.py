@@ -17,7 +17,7 @@ from fixes import DIED, Month, letter
 from invoices import AGAIN, UNFINISHED, decide, mailing_stack
 from jobs import send
 from seeds import seeded
-from stack import DRAFTMILL, PATIENCE_S, ROOT, wait_until
+from stack import COMMAND, PATIENCE_S, ROOT, wait_until
 
 N_IDS, N_EVENTS, N_RACERS = 8, 40, 70
 PHRASE = "is ready"  # in the emails to new customers; the simulated refiner can reword it
@@ -300,7 +300,7 @@ class Race(Fixer):
     def run(self, rng, *words, input=""):
         """Runs a command, and kills it one time in four."""
         child = subprocess.Popen(
-            [DRAFTMILL, *words],
+            [COMMAND, *words],
             cwd=ROOT,
             env=self.stack.environment(),
             text=True,

@@ -19,7 +19,7 @@ import verify
 from crashes import crash_stack, n_left
 from jobs import job, send
 from seeds import seeded
-from stack import DRAFTMILL, PATIENCE_S, ROOT, replace_in, wait_until
+from stack import COMMAND, PATIENCE_S, ROOT, replace_in, wait_until
 
 N_PHASES, N_FILES, N_ROWS, N_ACTIONS = 4, 3, 10, 45  # files and actions in each phase
 ACTIONS = {
@@ -57,7 +57,7 @@ class Race:
             DRAFTMILL_DATABASE_CONNINFO=self.stack.conninfo_of("draftmill_operator")
         )
         child = subprocess.Popen(
-            [DRAFTMILL, *words],
+            [COMMAND, *words],
             cwd=ROOT,
             env=env,
             text=True,

@@ -115,8 +115,7 @@ def stack_with_reviews():
         with open(f"{stack.folder}/config/profiles/quick.yaml", "w") as file:
             file.write(PROFILE)
         stack.settings.update(QUICK_GROUP)
-        stack.start_pg()
-        stack.migrate()
+        stack.start_migrated_pg()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
         set_undo_seconds(stack, 1)

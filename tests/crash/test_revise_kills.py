@@ -17,8 +17,7 @@ def test_no_round_is_lost_or_duplicated():
     rng = seeded()
     with Stack() as stack:
         stack.settings.update(QUICK_GROUP)
-        stack.start_pg()
-        stack.migrate()
+        stack.start_migrated_pg()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
         set_undo_seconds(stack, 0)

@@ -14,6 +14,16 @@ NEEDS_NEW_SESSIONS = re.compile(
     r"usename|pg_terminate|pg_cancel|pg_stat_(?!activity)|close_idle|\bPG[A-Z]{4}|\boptions=['-]"
     r"|(?i:\b(alter|create|drop|on) (role|user|database|system)\b|\bshell\b|systemd)"
 )
+WORKER_SUBJECTS = ("loop", "providers", "sources", "typed", "worker")  # folders
+
+
+@pytest.fixture(scope="module", autouse=True)
+def sanitized_workers(request):
+    """Keeps the sanitizers for the workers that are the subject of a test. Elsewhere a worker only
+    finishes ordinary jobs, which the regular build does in a third of the CPU time."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("stack.SANITIZES_WORKERS", request.path.parent.name in WORKER_SUBJECTS)
+        yield
 
 
 @pytest.fixture(scope="module", autouse=True)

@@ -11,7 +11,7 @@ import reviews
 from emails import Emails, hurry, sending
 from invoices import UNFINISHED, mailing_stack, working
 from jobs import n_left
-from stack import wait_until
+from stack import BACKING_OFF, wait_until
 
 PAUSED = 3
 COLUMNS = dict(
@@ -115,7 +115,8 @@ class Export(Emails):
     def settle(self):
         wait_until(
             lambda: not self.stack.sql(f"{UNFINISHED} UNION ALL {IN_TRANSIT}", ["%"])
-            and not n_left(self.stack)
+            and not n_left(self.stack),
+            every_s=BACKING_OFF,
         )
 
     def release(self, batch):

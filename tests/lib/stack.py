@@ -8,8 +8,7 @@
         stack.produce("draftmill.jobs", json.dumps(job))
         wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.outcome")[0][0] == 1)
 
-A test that stops PostgreSQL or alters roles calls start_pg() and migrate() instead of
-create_database().
+A test that stops PostgreSQL or alters roles calls start_migrated_pg() instead of create_database().
 
 Everything else is private to the stack: a directory in /tmp and free ports. Environment variables:
 
@@ -49,6 +48,7 @@ BUILD = os.path.join(ROOT, os.environ.get("BUILD", "build"))
 TEST_BUILD, REGULAR_BUILD = f"{BUILD}/test/draftmill", f"{BUILD}/draftmill"
 DRAFTMILL = os.environ.get("DRAFTMILL", TEST_BUILD)
 SANITIZES_COMMANDS = os.environ.get("SANITIZE_COMMANDS") == "1"  # or the fixture sanitized_commands
+SANITIZES_WORKERS = True  # see the fixture sanitized_workers in e2e/conftest.py
 KAFKA = os.environ.get("KAFKA")
 SHARED_SERVER = os.environ.get("TEST_CONNINFO")  # tests/run starts it
 REUSES_SESSIONS = False  # see the fixture reused_sessions in e2e/conftest.py
@@ -110,10 +110,14 @@ def program_for(env, command=None, *options):
         str(option).startswith("--wait") for option in options
     )
     has_hook = ("TEST_SPEEDUP" in env and not never_waits) or "DRAFTMILL_FAILPOINT" in env
-    is_service = command in ("worker", "send") and "--drain" not in options
+    is_service = command == "send" or (command == "worker" and SANITIZES_WORKERS)
+    is_service &= "--drain" not in options
     if has_hook or is_service or SANITIZES_COMMANDS or DRAFTMILL != TEST_BUILD:
         return DRAFTMILL
     return REGULAR_BUILD
+
+
+COMMAND = program_for({})  # for a test that starts a short command itself
 
 
 def tool(name):
@@ -404,8 +408,7 @@ class Stack:
         """Copies the migrated template on the shared server, which drops the copy on exit. Outside
         tests/run, or with KEEP=1, starts and migrates a private server instead."""
         if not SHARED_SERVER or os.environ.get("KEEP"):
-            self.start_pg()
-            self.migrate()
+            self.start_migrated_pg()
             return
         name = f"test_{os.urandom(8).hex()}"
         self.conninfo = SHARED_SERVER
@@ -447,9 +450,9 @@ class Stack:
         finally:
             self.conninfo, self.settings = original, settings
 
-    def start_pg(self, fsync="off"):
+    def start_pg(self, fsync="off", copy_of="PG_BLANK"):
         """Starts an empty private server, or restarts it on the same port after stop_pg().
-        `conninfo` connects as the owner."""
+        `conninfo` connects as the owner. `copy_of` names a data directory of tests/run."""
         os.makedirs(f"{self.folder}/pg", exist_ok=True)
         # Tests use no fsync, because other tests write to the same disk.
         script = subprocess.run(
@@ -457,10 +460,15 @@ class Stack:
             check=True,
             text=True,
             stdout=subprocess.PIPE,
-            env={**os.environ, "PG_FSYNC": fsync},
+            env={**os.environ, "PG_FSYNC": fsync, "PG_BLANK": os.environ.get(copy_of, "")},
         )
         self.conninfo = script.stdout.strip()
         self.settings["DRAFTMILL_DATABASE_CONNINFO"] = self.conninfo_of("draftmill_worker")
+
+    def start_migrated_pg(self):
+        """Starts a private server with the schema. Under tests/run, that is copied."""
+        self.start_pg(copy_of="PG_MIGRATED")
+        self.migrate()
 
     def stop_pg(self, mode="immediate"):
         assert os.path.isdir(f"{self.folder}/pg"), "the server is shared; use start_pg()"

@@ -11,7 +11,7 @@ from golden import golden, lines_with
 from invoices import decide, mailing_stack, working
 from patience import avoid_midnight
 from relay import ACCEPT_AND_CUT, Relay
-from stack import DRAFTMILL, ROOT, wait_until
+from stack import COMMAND, ROOT, wait_until
 from ui import WebUI, proxy_headers
 
 DECLINED, REFUSED, TEMPORARY = 1, 65, 75
@@ -51,7 +51,7 @@ def hold_of(mails):
 
 
 def at_terminal(stack, words, *answers):
-    return converse([DRAFTMILL, *words.split()], answers, env=stack.environment(), cwd=ROOT)
+    return converse([COMMAND, *words.split()], answers, env=stack.environment(), cwd=ROOT)
 
 
 def yes_after(action):

@@ -14,7 +14,7 @@ import verify
 from emails import Emails, reminder
 from golden import golden
 from jobs import job, send, wait_ended
-from stack import DRAFTMILL, ROOT, own_config, undeclare_variables, wait_until
+from stack import COMMAND, ROOT, own_config, undeclare_variables, wait_until
 
 BUSY = 69
 ODD = {
@@ -277,7 +277,7 @@ def test_a_long_export_shows_its_progress_apart_from_its_rows(own_stack):
 def test_a_full_disk_does_not_advance_the_cursor(stack):
     with open("/dev/full", "w") as full:
         done = subprocess.run(
-            [DRAFTMILL, "export", "--since-last", "full"],
+            [COMMAND, "export", "--since-last", "full"],
             cwd=ROOT,
             env=stack.environment(),
             stdout=full,

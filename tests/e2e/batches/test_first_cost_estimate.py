@@ -13,7 +13,7 @@ from golden import golden, without_numbers
 from invoices import mailing_stack
 from jobs import drain, job
 from money import spent, submit
-from stack import DRAFTMILL, ROOT
+from stack import COMMAND, ROOT
 from stand_in import Project
 from ui import WebUI, suggested_budget
 
@@ -42,7 +42,7 @@ def writer(prompt, schema):
 def test_a_project_from_init(tmp_path):
     rows = io.StringIO()
     csv.writer(rows).writerows([MAILING["columns"], *(one["row"] for one in MAILING["jobs"])])
-    with Project(DRAFTMILL, tmp_path, writer) as project:
+    with Project(COMMAND, tmp_path, writer) as project:
         project.init(
             rows.getvalue(),
             f"--task={MAILING['task']}",

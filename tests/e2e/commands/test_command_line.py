@@ -18,7 +18,7 @@ import verify
 from golden import golden, lines_with, without_progress
 from jobs import drain, email_batch, ends, job, send
 from patience import avoid_midnight
-from stack import DRAFTMILL, PATIENCE_S, ROOT
+from stack import COMMAND, PATIENCE_S, ROOT
 
 COMMANDS = [
     "init",
@@ -224,7 +224,7 @@ def test_bash_completes(alone, line, wanted):
 def test_a_failed_write_to_stdout_is_an_error(alone, words):
     with open("/dev/full", "w") as full:
         done = subprocess.run(
-            [DRAFTMILL, *words], stdout=full, stderr=subprocess.PIPE, text=True, cwd=ROOT
+            [COMMAND, *words], stdout=full, stderr=subprocess.PIPE, text=True, cwd=ROOT
         )
     assert done.returncode == 74
     golden(done.stderr)
@@ -233,7 +233,7 @@ def test_a_failed_write_to_stdout_is_an_error(alone, words):
 def test_a_closed_pipe_ends_the_command_quietly(alone):
     reader, writer = os.pipe()
     os.close(reader)
-    done = subprocess.run([DRAFTMILL, "help", "--man"], stdout=writer, stderr=subprocess.PIPE)
+    done = subprocess.run([COMMAND, "help", "--man"], stdout=writer, stderr=subprocess.PIPE)
     os.close(writer)
     assert done.returncode == -signal.SIGPIPE and not done.stderr
 
@@ -579,7 +579,7 @@ def test_a_budget_rejects_an_event_of_another_batch(run):
 
 def test_closed_standard_streams_are_harmless(stack):
     """A connection must not get the descriptor of a closed stderr, or it would get the log."""
-    closed = ["sh", "-c", 'exec "$@" <&- 2>&-', "sh", DRAFTMILL]
+    closed = ["sh", "-c", 'exec "$@" <&- 2>&-', "sh", COMMAND]
     env = stack.environment()
     (file := pathlib.Path(stack.folder, "closed.jsonl")).write_text(lines(bare("closed")))
     assert (
@@ -760,7 +760,7 @@ def test_a_full_temporary_directory_is_an_error(stack, shown, tmp_path, line, st
 
     (tmp_path / "jobs").write_text(lines(bare("no-space")))
     done = subprocess.run(
-        [DRAFTMILL, *line.replace("JOBS", str(tmp_path / "jobs")).split()],
+        [COMMAND, *line.replace("JOBS", str(tmp_path / "jobs")).split()],
         env=stack.environment(),
         cwd=ROOT,
         capture_output=True,

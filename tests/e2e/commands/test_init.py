@@ -15,7 +15,7 @@ import pytest
 import yaml
 from golden import golden
 from jobs import QUICK_MODEL, try_totals
-from stack import DRAFTMILL, ROOT, Stack
+from stack import COMMAND, ROOT, Stack
 
 EXPORTS = pathlib.Path(ROOT, "tests/data/exports")
 DOCUMENTS = {"kind": "documents", "sources": "none"}
@@ -63,7 +63,7 @@ def init(stack, path, check=True, env=None, **answers):
 
 def converse(stack, path, *answers):
     return dialogue.converse(
-        [DRAFTMILL, "init", "starter", "--from", path], answers, env=stack.environment()
+        [COMMAND, "init", "starter", "--from", path], answers, env=stack.environment()
     )
 
 
@@ -219,7 +219,7 @@ def test_a_new_project_has_an_example_of_a_relay(stack, export, tmp_path):
     options = "--task=Hi --id=none --to=2 --columns=1 --language=en --send-from=a@acme.example"
 
     def run(*words):
-        return subprocess.check_output([DRAFTMILL, *words], cwd=tmp_path, env=env, input=b"")
+        return subprocess.check_output([COMMAND, *words], cwd=tmp_path, env=env, input=b"")
 
     assert b"input.id" in run("init", "hello", "--from", path, *options.split())
     assert yaml.safe_load((tmp_path / "profiles/hello.yaml").read_text())["input"]["id"] == []
@@ -649,7 +649,7 @@ def test_people_are_not_proposed_as_the_language(stack, profile, export, cells):
         " --keep=all --type=2=string --signature=none"
     )
     status, screen = dialogue.converse(
-        [DRAFTMILL, "init", "starter", "--from", path, *options.split()],
+        [COMMAND, "init", "starter", "--from", path, *options.split()],
         ["", "en-US"],  # Enter accepts nothing.
         env=stack.environment(),
     )

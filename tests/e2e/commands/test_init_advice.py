@@ -9,9 +9,9 @@ import dialogue
 import pytest
 import yaml
 from golden import golden, lines_with
-from stack import DRAFTMILL, PATIENCE_S
+from stack import COMMAND, PATIENCE_S
 
-INIT = [os.path.abspath(DRAFTMILL), "init", "new", "--from=rows.csv", "--task=Hi", "--id=1"]
+INIT = [os.path.abspath(COMMAND), "init", "new", "--from=rows.csv", "--task=Hi", "--id=1"]
 INIT += "--kind=emails --once-per=ever --to=none --language=en-US".split()
 ENV = {"TZ": "UTC", "PATH": os.defpath}
 INVOICES = """No,Customer,Total,Paid,Balance

@@ -16,9 +16,9 @@ from typing import NamedTuple
 import dialogue
 import pytest
 from golden import golden
-from stack import DRAFTMILL, PATIENCE_S
+from stack import COMMAND, PATIENCE_S
 
-PROGRAM = os.path.abspath(DRAFTMILL)
+PROGRAM = os.path.abspath(COMMAND)
 ENV = {"TZ": "UTC", "PATH": os.defpath}
 USUAL = {"from": "rows", "task": "Hi", "id": "1", "to": "none", "language": "en-US"}
 USUAL |= {"kind": "emails", "once-per": "ever", "require": "none", "signature": "none"}

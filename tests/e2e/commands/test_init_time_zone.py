@@ -10,9 +10,9 @@ import dialogue
 import pytest
 import yaml
 from golden import golden, lines_with
-from stack import DRAFTMILL, PATIENCE_S
+from stack import COMMAND, PATIENCE_S
 
-PROGRAM = os.path.abspath(DRAFTMILL)
+PROGRAM = os.path.abspath(COMMAND)
 INIT = "init new --from=rows.csv --task=Hi --id=1 --to=none --columns=2 --language=en".split()
 WEST, TOKYO = "America/Los_Angeles", "Asia/Tokyo"
 DATE = "No,Due\nA,2027-03-04\n"

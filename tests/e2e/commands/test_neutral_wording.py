@@ -9,7 +9,7 @@ import re
 import pytest
 from invoices import working
 from jobs import drain
-from stack import DRAFTMILL
+from stack import COMMAND
 from stand_in import Project
 from ui import WebUI
 
@@ -85,7 +85,7 @@ def test_only_personal_data_needs_a_data_subject(shell, variable, warns):
 
 @pytest.mark.parametrize("kind, option", [("emails", "--to=none"), ("documents", "--sources=none")])
 def test_init_assumes_people_only_for_emails(tmp_path, kind, option):
-    with Project(DRAFTMILL, tmp_path, None) as project:
+    with Project(COMMAND, tmp_path, None) as project:
         project.init(
             ROWS, f"--kind={kind}", option, "--id=id", "--columns=name", "--task=Describe it."
         )

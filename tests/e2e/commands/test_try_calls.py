@@ -9,7 +9,7 @@ import pytest
 from golden import golden, lines_with
 from jobs import job
 from manuals import runs
-from stack import DRAFTMILL, HELD_MS, PATIENCE_S, Process, wait_until
+from stack import COMMAND, HELD_MS, PATIENCE_S, Process, wait_until
 from test_try import job_file, model, only_model  # noqa: F401
 
 
@@ -24,7 +24,7 @@ def test_the_manual_prints_the_prompts_that_were_sent(page, only_model, tmp_path
         env = only_model.environment(DRAFTMILL_MODELS_DRAFTING_API=api)
         return subprocess.check_output(command, shell=True, env=env, text=True)
 
-    shell(f"{DRAFTMILL} try --calls {tmp_path}/calls {job_file(tmp_path, job('read'))}")
+    shell(f"{COMMAND} try --calls {tmp_path}/calls {job_file(tmp_path, job('read'))}")
     printed = page.run(shell, replace={"calls.jsonl": tmp_path / "calls"})
     for sent in lines_of(f"{only_model.folder}/prompts.jsonl")[-2:]:
         assert set(f"{sent['system']}\n{sent['user']}".splitlines()) <= set(printed.splitlines())
@@ -54,7 +54,7 @@ def test_the_error_that_ends_the_run_is_saved(only_model, model, tmp_path):
 
 def test_a_request_in_flight_is_saved_at_ctrl_c(only_model, model, tmp_path):
     model.control(latency_ms=HELD_MS)
-    command = [DRAFTMILL, "try", f"--calls={tmp_path}/calls", job_file(tmp_path, job("a"))]
+    command = [COMMAND, "try", f"--calls={tmp_path}/calls", job_file(tmp_path, job("a"))]
     trying = Process(command, tmp_path / "log", env=only_model.environment())
     wait_until(lambda: model.stats()["requests"])
     trying.child.send_signal(signal.SIGINT)

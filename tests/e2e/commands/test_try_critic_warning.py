@@ -6,7 +6,7 @@ import re
 import pytest
 from golden import golden
 from jobs import try_totals
-from stack import DRAFTMILL
+from stack import COMMAND
 from stand_in import Project, critique
 
 NAMES = "Ada Bo Cy Di Ed Flo Gus Hal Ivy Jo".split()
@@ -61,7 +61,7 @@ def at_first(critic, later):
 
 @pytest.fixture
 def project(tmp_path):
-    with Project(os.path.abspath(DRAFTMILL), tmp_path, writer) as project:
+    with Project(os.path.abspath(COMMAND), tmp_path, writer) as project:
         project.init(
             "Customer\n" + "\n".join(NAMES),
             "--task=Say that the invoice is overdue.",

@@ -15,7 +15,7 @@ import pytest
 from golden import golden, lines_with
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, number_of, send, wait_ended
 from reviews import decide, review_of, set_undo_seconds, wait_settled
-from stack import DRAFTMILL, Process, Stack, own_config, undeclare_variables, wait_until
+from stack import COMMAND, Process, Stack, own_config, undeclare_variables, wait_until
 
 ANA = "ana@example.net"
 
@@ -332,7 +332,7 @@ def test_a_long_search_shows_its_progress(stack):
         " repeat('x', 1000) FROM generate_series(1, 1500) i, CAST(md5(i::text) AS uuid) k"
     )
     env = stack.environment(DRAFTMILL_DATABASE_CONNINFO=stack.conninfo_of("draftmill_privacy"))
-    words = [DRAFTMILL, "erase", "--json", "--data-subject", "nobody@example.net"]
+    words = [COMMAND, "erase", "--json", "--data-subject", "nobody@example.net"]
     path = pathlib.Path(stack.folder, "erased.json")
     with contextlib.closing(stack.connect()) as blocker, path.open("w") as out:
         blocker.cursor().execute("BEGIN; LOCK draftmill.erasure_request")  # so it searches again

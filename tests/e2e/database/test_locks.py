@@ -27,8 +27,7 @@ def running():
             DRAFTMILL_METRICS_LISTEN="127.0.0.1:0",
             DRAFTMILL_SPEND_DAILY_CAP_USD="1000",
         )
-        started.start_pg()
-        started.migrate()
+        started.start_migrated_pg()
         started.start_broker()
         started.start_model(**QUICK_MODEL)
         started.worker = started.start_worker()

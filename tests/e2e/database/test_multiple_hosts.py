@@ -21,8 +21,7 @@ def port_of(stack):
 def stack():
     with Stack() as stack:
         stack.settings.update(QUICK_GROUP)
-        stack.start_pg()
-        stack.migrate()
+        stack.start_migrated_pg()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
         yield stack

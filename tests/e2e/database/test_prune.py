@@ -7,7 +7,7 @@ import pytest
 from golden import golden, lines_with
 from jobs import drain, job, send
 from reviews import REVIEWER, decide, review_of, set_undo_seconds
-from stack import DRAFTMILL, Process, wait_until
+from stack import COMMAND, Process, wait_until
 from ui import WebUI
 
 NAME, PERSON, MONTH, NEXT_MONTH = "Quackenbush", "q@example.com", "2026-01", "2026-02"
@@ -184,7 +184,7 @@ def drop_the_month_while_a_reader_delays_it(stack, records):
         "BEGIN; SET LOCAL idle_in_transaction_session_timeout = 0; SELECT FROM draftmill.step"
     )
     dropping = Process(
-        [DRAFTMILL, "prune", "--drop-before", NEXT_MONTH],
+        [COMMAND, "prune", "--drop-before", NEXT_MONTH],
         f"{stack.folder}/prune.log",
         env=stack.environment(**as_privacy(stack)),
     )

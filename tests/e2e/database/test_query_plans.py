@@ -77,8 +77,7 @@ from generate_series(1, 10000) i, sha256(i::text::bytea) sha, cast(md5(sha) as u
 def planted_stack():
     with Stack() as stack:
         stack.settings.update(QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{stack.folder}/state")
-        stack.start_pg()
-        stack.migrate()
+        stack.start_migrated_pg()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
         stack.sql("ALTER SYSTEM SET autovacuum = off")

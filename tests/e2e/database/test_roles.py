@@ -22,8 +22,7 @@ BOOKKEEPING = (
 def stack():
     """Only the database; all tables have a row."""
     with Stack() as started:
-        started.start_pg()
-        started.migrate()
+        started.start_migrated_pg()
         started.sql(
             "INSERT INTO draftmill.job SELECT draftmill.allocate_job_numbers(), '', 'j', 0, NULL,"
             " NULL, NULL, NULL, NULL, NULL, 'p', '', NULL, 'normal', NULL, 'salt', '', '', 0, 0, 1,"

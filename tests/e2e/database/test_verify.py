@@ -11,7 +11,7 @@ import verify
 from golden import golden, lines_with, without_numbers
 from reviews import review_of, decide, set_undo_seconds, undo
 from jobs import drain, job, send
-from stack import DRAFTMILL, Process, wait_until
+from stack import COMMAND, Process, wait_until
 from tampering import SHIFT, other_value, rounds
 
 TABLES = (
@@ -405,7 +405,7 @@ def test_chunks_find_each_error_once_and_none_in_what_happens_between_them(own_s
         wait_until(lambda: len(stack.sql(waiters, [seconds])) == n)
 
     path = pathlib.Path(stack.folder, "verified.json")
-    words = [DRAFTMILL, "verify", "--results", "--json"]
+    words = [COMMAND, "verify", "--results", "--json"]
     with ThreadPoolExecutor() as pool, contextlib.closing(
         stack.connect()
     ) as early, contextlib.closing(stack.connect()) as late:

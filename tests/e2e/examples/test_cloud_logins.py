@@ -13,7 +13,7 @@ import sys
 
 import pytest
 from golden import golden
-from stack import DRAFTMILL, ROOT
+from stack import COMMAND, ROOT
 
 KEYS = {"OPENAI_API_KEY": "test-key"}
 
@@ -21,7 +21,7 @@ KEYS = {"OPENAI_API_KEY": "test-key"}
 def run(folder, settings, *words, **env):
     (folder / "draftmill.yaml").write_text(settings)
     return subprocess.run(
-        [DRAFTMILL, *words, "--config", folder / "draftmill.yaml"],
+        [COMMAND, *words, "--config", folder / "draftmill.yaml"],
         text=True,
         capture_output=True,
         env={"PATH": os.environ["PATH"], "HOME": str(folder), **KEYS, **env},

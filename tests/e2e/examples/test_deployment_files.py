@@ -12,7 +12,7 @@ import yaml
 from emails import Emails, address, reminder
 from manuals import blocks
 from relay import Relay
-from stack import DRAFTMILL, ROOT, Process, Stack, free_port, own_config, replace_in, wait_until
+from stack import COMMAND, ROOT, Process, Stack, free_port, own_config, replace_in, wait_until
 
 DEPLOY = pathlib.Path(ROOT, "config/deploy")
 PASSWORDS = {
@@ -69,7 +69,7 @@ def start(stack, name, words, env):
         )
 
     env = {name: local(value) for name, value in env.items() if value is not None}
-    env = stack.environment(PATH=f"{os.path.dirname(DRAFTMILL)}:{os.environ['PATH']}", **env)
+    env = stack.environment(PATH=f"{os.path.dirname(COMMAND)}:{os.environ['PATH']}", **env)
     return stack._own(Process(["env", *map(local, words)], f"{stack.folder}/{name}.log", env))
 
 

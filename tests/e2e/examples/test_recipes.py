@@ -17,10 +17,10 @@ from jobs import job, send, wait_ended
 from manuals import runs
 from reviews import set_undo_seconds, wait_settled
 from shell import Shell
-from stack import DRAFTMILL, PATIENCE_S, ROOT, own_config, replace_in, wait_until
+from stack import COMMAND, PATIENCE_S, ROOT, own_config, replace_in, wait_until
 
 RECIPES = pathlib.Path(ROOT, "config/recipes")
-PATH = f"{os.path.dirname(DRAFTMILL)}:{RECIPES}:{os.environ['PATH']}"
+PATH = f"{os.path.dirname(COMMAND)}:{RECIPES}:{os.environ['PATH']}"
 GUIDE = "config/manual/backfills.md"
 INSTALLED = {"/usr/share/draftmill/config/recipes": RECIPES}
 CAMPAIGN = "\ncampaign: renewals\nmode:"

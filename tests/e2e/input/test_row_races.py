@@ -25,7 +25,7 @@ from invoices import (
     working,
 )
 from jobs import drain, job, send
-from stack import DRAFTMILL, PATIENCE_S, ROOT, Process, program_for, wait_until
+from stack import COMMAND, PATIENCE_S, ROOT, Process, program_for, wait_until
 
 
 @pytest.fixture(scope="module")
@@ -74,7 +74,7 @@ def reading(m, batch, rows, options="", status=0):
     first.write_text(HEADER + "".join([*rows, *(row(f"filler-{i}") for i in range(500))]))
     os.mkfifo(second)
     process = subprocess.Popen(
-        [DRAFTMILL, *m.words(batch, f"--json {options}")[:-1], first, second],
+        [COMMAND, *m.words(batch, f"--json {options}")[:-1], first, second],
         cwd=ROOT,
         text=True,
         env=m.stack.environment(DRAFTMILL_DATABASE_CONNINFO=m.stack.conninfo_of(OPERATOR)),

@@ -15,7 +15,7 @@ from invoices import OPERATOR, REFUSED, USAGE, mailing_stack, only, said, workin
 from jobs import drain
 from manuals import runs
 from patience import avoid_midnight
-from stack import DRAFTMILL, PATIENCE_S, ROOT
+from stack import COMMAND, PATIENCE_S, ROOT
 
 HEADER = "id,email,due,status\n"
 OPEN = {"column": "status", "one_of": ["Open"]}
@@ -77,7 +77,7 @@ def test_a_past_day_has_its_rows_and_its_texts_and_is_held(page, stack, tmp_path
     export = tmp_path / "invoices.csv"
     export.write_text(HEADER + row("a") + row("b", "2026-11-20") + row("c", days_ago(1)))
     env = stack.environment(
-        PATH=f"{os.path.dirname(DRAFTMILL)}:{os.environ['PATH']}",
+        PATH=f"{os.path.dirname(COMMAND)}:{os.environ['PATH']}",
         DRAFTMILL_DATABASE_CONNINFO=stack.conninfo_of(OPERATOR),
     )
 

@@ -11,7 +11,7 @@ import xlsxwriter
 import yaml
 from exports import COLUMNS, PROFILE, Export, export_stack, invoice
 from relay import Relay
-from stack import DRAFTMILL
+from stack import COMMAND
 from ui import WebUI, row_counts
 
 HEADER = "Invoice,Name,Email,Due Date,Amount,ZIP,Member No,Discount,Paid".split(",")
@@ -198,7 +198,7 @@ def test_init_asks_for_the_sheet_and_about_hidden_rows(stack, path):
         done = stack.draftmill(*words, *options, input="", check=False)
         assert done.returncode == 64 and f"{missing}: missing" in done.stderr
     answers = ["2024", "2026", "skip", "", "", "", "", ""]
-    status, screen = dialogue.converse([DRAFTMILL, *words], answers, env=stack.environment())
+    status, screen = dialogue.converse([COMMAND, *words], answers, env=stack.environment())
     assert status == 0 and 'expected one of "2025", "2026"' in screen and "Read 2 rows" in screen
     written = profile_of(stack, "asked")["input"]
     assert (str(written["sheet"]), written["hidden_rows"]) == ("2026", "skip")

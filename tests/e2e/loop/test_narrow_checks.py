@@ -5,7 +5,7 @@ import os
 import random
 
 import pytest
-from stack import DRAFTMILL
+from stack import COMMAND
 from stand_in import Project
 
 PROFILE = {
@@ -205,7 +205,7 @@ SCHEMA = {
 
 @pytest.fixture
 def project(tmp_path):
-    with Project(os.path.abspath(DRAFTMILL), tmp_path, None) as made:
+    with Project(os.path.abspath(COMMAND), tmp_path, None) as made:
         rows = "id,name,email\n1,Dana,dana@example.com\n"
         made.init(rows, "--task=Write.", "--id=id", "--to=email", "--columns=name")
         yield made

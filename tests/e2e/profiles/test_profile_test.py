@@ -9,7 +9,7 @@ import shutil
 import pytest
 import yaml
 from golden import golden, lines_with
-from stack import DRAFTMILL, ROOT
+from stack import COMMAND, ROOT
 from stand_in import Project, critique
 
 PROFILE = {
@@ -100,7 +100,7 @@ def write_profile(project, **changes):
 
 @pytest.fixture
 def project(tmp_path):
-    with Project(os.path.abspath(DRAFTMILL), tmp_path, writer) as project:
+    with Project(os.path.abspath(COMMAND), tmp_path, writer) as project:
         project.init(ROWS, "--task=Write.", "--id=email", "--to=none", "--columns=customer")
         project.seeder, project.critic = seeder, capable
         write_profile(project)

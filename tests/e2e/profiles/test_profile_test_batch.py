@@ -12,7 +12,7 @@ from fixes import PHRASE, Month, bare_letter, letter
 from golden import golden
 from invoices import OPERATOR, decide, mailing_stack
 from jobs import send
-from stack import DRAFTMILL
+from stack import COMMAND
 from stand_in import Project
 from test_profile_test import ROWS, first_of, prompts, raising, without_prices
 from ui import WebUI
@@ -28,7 +28,7 @@ def stack():
 
 @pytest.fixture
 def project(tmp_path):
-    with Project(os.path.abspath(DRAFTMILL), tmp_path, None) as project:
+    with Project(os.path.abspath(COMMAND), tmp_path, None) as project:
         project.init(ROWS, "--task=Write.", "--id=email", "--to=none", "--columns=customer")
         yield project
 

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 import yaml
-from stack import DRAFTMILL, ROOT
+from stack import COMMAND, ROOT
 
 RESULTS = pathlib.Path(ROOT, "config/manual/results.md")
 OVERHEAD_OF_0_2_0 = 2013 / 1357  # in plain prompts, by the same benchmark
@@ -15,7 +15,7 @@ OVERHEAD_MAX = 0.69 * OVERHEAD_OF_0_2_0
 
 def test_the_overhead_stays_low_and_the_manual_has_the_ratios():
     output = subprocess.check_output(
-        [f"{ROOT}/tests/bench/prompt_cost", DRAFTMILL], text=True, timeout=300
+        [f"{ROOT}/tests/bench/prompt_cost", COMMAND], text=True, timeout=300
     )
 
     def number(pattern):

@@ -49,8 +49,7 @@ def stack():
     """`hidden` has a held output, and a review that ended two days ago. Both contain MARKER."""
     with Stack() as started:
         started.settings.update(QUICK_GROUP)
-        started.start_pg()
-        started.migrate()
+        started.start_migrated_pg()
         started.start_broker()
         started.start_model()
         worker = started.start_worker()

@@ -12,7 +12,7 @@ from golden import golden, lines_with
 from invoices import REFUSED, USAGE, mailing_stack, said, working
 from relay import ACCEPT_AND_CUT, Relay
 from reviews import pass_spot_check
-from stack import DRAFTMILL, ROOT, wait_until
+from stack import COMMAND, ROOT, wait_until
 from ui import WebUI
 
 DECLINED = 1
@@ -63,7 +63,7 @@ def send(mails, relay, *jobs):
 
 
 def at_terminal(stack, words, *answers):
-    return converse([DRAFTMILL, *words.split()], answers, env=stack.environment(), cwd=ROOT)
+    return converse([COMMAND, *words.split()], answers, env=stack.environment(), cwd=ROOT)
 
 
 def as_json(mails, *words):

@@ -9,7 +9,7 @@ from emails import SENDER, Emails, address, reminder, schema_version, sending
 from golden import golden, lines_with
 from jobs import drain, number_of, started_stack
 from relay import ACCEPT_AND_CUT, Relay
-from stack import DRAFTMILL, ROOT, own_config, wait_until
+from stack import COMMAND, ROOT, own_config, wait_until
 from tampering import rounds
 
 MONTH, NEXT_MONTH = "2026-01", "2026-02"
@@ -274,7 +274,7 @@ def test_after_lost_commits_people_learn_what_may_have_been_sent(own_stack):
     )
     golden(lines_with(mails.run("verify", "--results", status=1).stdout, "emailed"))
     golden(mails.run("batch", "pause", "may").stdout)
-    resume = [DRAFTMILL, "batch", "resume", "may"]
+    resume = [COMMAND, "batch", "resume", "may"]
     status, screen = converse(resume, ["n"], env=stack.environment(), cwd=ROOT)
     golden(screen)
     assert status == 1 and stack.sql("SELECT draftmill.has_lost_commits('may')") == [(True,)]

@@ -4,7 +4,7 @@ import json
 import os
 
 import pytest
-from stack import DRAFTMILL
+from stack import COMMAND
 from stand_in import Project
 
 STRING, NUMBER = {"type": "string"}, {"type": "number"}
@@ -43,7 +43,7 @@ UUID = "3f2b8c1e-5d47-4a9b-8c3d-2e1f0a9b8c7d"
 
 @pytest.fixture
 def project(tmp_path):
-    with Project(os.path.abspath(DRAFTMILL), tmp_path, None) as made:
+    with Project(os.path.abspath(COMMAND), tmp_path, None) as made:
         rows = "id,name,email\n1,Dana,dana@example.com\n"
         made.init(rows, "--task=Remind.", "--id=id", "--to=email", "--columns=name")
         yield made

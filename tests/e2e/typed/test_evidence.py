@@ -5,7 +5,7 @@ import os
 import re
 
 import pytest
-from stack import DRAFTMILL
+from stack import COMMAND
 from stand_in import Project
 
 STRING, INTEGER = {"type": "string"}, {"type": "integer"}
@@ -21,7 +21,7 @@ def schema(page):
 
 @pytest.fixture
 def project(tmp_path):
-    with Project(os.path.abspath(DRAFTMILL), tmp_path, None) as made:
+    with Project(os.path.abspath(COMMAND), tmp_path, None) as made:
         rows = "id,name,email\n1,Dana,dana@example.com\n"
         made.init(rows, "--task=Remind.", "--id=id", "--to=email", "--columns=name")
         yield made

@@ -10,7 +10,7 @@ import yaml
 from fixes import Month
 from invoices import OPERATOR, UNFINISHED, decide, working
 from jobs import n_left, started_stack
-from stack import DRAFTMILL, own_config, replace_in, wait_until
+from stack import COMMAND, own_config, replace_in, wait_until
 from stand_in import Project, critique
 from verify import with_command
 
@@ -88,7 +88,7 @@ def critic(prompt, schema):
 
 @pytest.fixture
 def project(tmp_path):
-    with Project(os.path.abspath(DRAFTMILL), tmp_path, writer(LAMP)) as project:
+    with Project(os.path.abspath(COMMAND), tmp_path, writer(LAMP)) as project:
         answers = "--kind=documents", "--task=Write.", "--sources=none", "--columns=name"
         project.init("id,name\n1,Lamp\n", "--id=id", *answers)
         models = yaml.safe_load(project.profile.read_text())["models"]

@@ -21,8 +21,7 @@ def stack():
     """The review of the batch `access` stays open. One test decides that of `outage`."""
     with Stack() as started:
         started.settings.update(QUICK_GROUP)
-        started.start_pg()
-        started.migrate()
+        started.start_migrated_pg()
         started.start_broker()
         started.start_model()
         worker = started.start_worker()

@@ -365,8 +365,7 @@ def private():
     """A stack whose PostgreSQL server may be stopped."""
     with Stack() as stack:
         stack.settings.update(QUICK_GROUP, **ANY_PORT)
-        stack.start_pg()
-        stack.migrate()
+        stack.start_migrated_pg()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
         yield stack
