@@ -29,7 +29,8 @@ def test_from_the_quick_start_to_a_service(page):
             Page("README.md", "cat > config/profiles").run(shell, "> job.json")
             shell("unset DRAFTMILL_DATABASE_CONNINFO DRAFTMILL_KAFKA_BROKERS PGDATABASE PGUSER")
             page.run(shell, "OPENAI_API_KEY", {"KEY=...": "KEY=test-key"})
-            page.run(shell, "password", {"PGHOST=db": "PGHOST=127.0.0.1"}, input="secret\n" * 2)
+            admin = {"PGHOST=db": "PGHOST=127.0.0.1", "=...": "=secret"}
+            page.run(shell, "password", admin, input="secret\n" * 2)
             page.follow(shell, replace={"=...": "=secret", "kafka:9092": stack.brokers})
 
             settings = yaml.safe_load(shell.read("shop/draftmill.yaml"))
