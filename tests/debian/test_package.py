@@ -11,6 +11,7 @@ import json
 import os
 import pathlib
 import platform
+import shutil
 import subprocess
 
 from jobs import QUICK_GROUP, QUICK_MODEL, job
@@ -82,6 +83,20 @@ rm /etc/draftmill/profiles/reminders.yaml
 dpkg --purge draftmill
 test ! -e /etc/draftmill
 """
+
+
+def test_the_package_has_no_search_path_of_the_compiler(tmp_path):
+    root = shutil.copytree(f"{BUILD}/package/root", tmp_path / "root")
+    shutil.rmtree(root / "DEBIAN")
+    subprocess.run(["gunzip", root / "usr/share/man/man1/draftmill.1.gz"], check=True)
+    link = ["cc", "-xc", "-", "-Wl,-rpath,/opt/gcc/lib", "-o", root / "usr/bin/draftmill"]
+    subprocess.run(link, input=b"int main() {}", check=True)
+
+    subprocess.run([f"{ROOT}/config/deploy/debian/pack", root, "1.0", tmp_path], check=True)
+
+    for program in "usr/bin/draftmill", "usr/lib/draftmill/model_sim":
+        assert b"PATH)" not in subprocess.check_output(["readelf", "--dynamic", root / program])
+    subprocess.run(["md5sum", "--check", "--quiet", "DEBIAN/md5sums"], cwd=root, check=True)
 
 
 @runs(
