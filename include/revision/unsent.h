@@ -26,13 +26,13 @@ struct newer_row {
 	uint32_t failed;
 	/* The message ignores marks of sending, so a group may have rows of earlier emails too. */
 	bool is_unmarked;
-	/* It is invalid, which stops the email only if a value is below its `min`. */
+	/* It is invalid, which stops the email unless only the passing days have caused that. */
 	bool is_invalid;
 };
 
 enum unsent_verdict {
 	UNSENT_STILL_RIGHT,
-	/* The row changes the recipient or a printed value, or now has high stakes. */
+	/* The row changes the recipient or a printed value, has high stakes, or is invalid. */
 	UNSENT_OUTDATED,
 	/* The email is the standard text, and the row no longer meets its `when`. If that happens
 	 * to nearly all rows at once, it may only be a mark of sending. */

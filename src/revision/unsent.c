@@ -19,6 +19,7 @@
 #include "core/job/standard.h"
 #include "core/job/values.h"
 #include "core/job/variables.h"
+#include "core/loop/standard.h"
 #include "io/db/query.h"
 #include "mapping/filter.h"
 
@@ -34,6 +35,7 @@ struct comparison {
 	const struct job *then, *now;  /* the row on the email's day, and on its own */
 	int64_t days;		       /* between those */
 	bool has_other_items;	       /* than the email was written for, perhaps */
+	struct err why;		       /* the row cannot be bound */
 	struct checked *draft;
 	struct str text;	    /* the draft, folded */
 	struct occurrences figures; /* of the draft */
@@ -356,46 +358,88 @@ static bool has_new_high_stakes(const struct comparison *c, const struct job *un
 	       (has_stakes_by_rule(c, *unaged) || !has_stakes_by_rule(c, *c->then));
 }
 
-/* Whether the @message is invalid on the email's own day because a value is below its `min`, and
- * that value is not a count of days which has merely run down. */
-static bool is_below_min(const struct comparison *c, struct str message)
+/* Returns the message of the @job that could not be bound, but with the email's value for the
+ * invalid variable. It is absent unless that is a count of days which has merely run down. */
+static struct str without_countdown(const struct comparison *c, const struct job *job,
+				    struct str message)
 {
-	const struct str prefix = STR("variables.");
-	struct err why = {0};
-	struct job job;
-
-	if (job_read(c->a, &(struct record){.value = message}, &job, &why) != DEAD_NONE)
-		return false;
-	job.today = c->old.job->today;
-	if (job_bind(c->a, &job, c->profile, &why) == DEAD_NONE ||
-	    strcmp(why.code, "below_min") != 0)
-		return false;
-	const struct str name = str_sub(err_place(&why), prefix.n, sizeof(why.text));
+	if (strcmp(c->why.code, "below_min") != 0)
+		return str_c(nullptr);
+	const struct str name = arena_str(
+		c->a, str_sub(err_place(&c->why), strlen("variables."), sizeof(c->why.text)));
 	const struct job_variable *old = variable_of(c->old.job, name);
-	struct job_variable new = *variable_of(&job, name);
+	struct job_variable new = *variable_of(job, name);
 
 	new.declaration = old->declaration;
 	new.typed.exact = str_trim(new.original);
-	return !has_moved_with_days(c, old, &new);
+	if (!c->days || !has_moved_with_days(c, old, &new))
+		return str_c(nullptr);
+	struct json *all = json_or_null(job->originals);
+	struct buf text = BUF(4 * MESSAGE_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+
+	json_open(&o, nullptr, '{');
+	json_put_members(&o, all, (const char *const[]){name.p, nullptr});
+	json_put_str(&o, name.p, old->original);
+	json_close(&o, '}');
+	json_free(all);
+	const struct str variables = arena_take(c->a, &text);
+
+	return message_with_members(c->a, message, (const char *const[]){"variables", nullptr},
+				    &variables);
 }
 
-/* Binds the row on the email's day and on its own. Returns false if it is invalid on either. */
+/* Binds the row on the email's day, and returns NULL if it is invalid for any other reason than
+ * the days that have passed since. */
+static const struct job *bind_on_old_day(struct comparison *c, struct str message)
+{
+	for (int n_left = c->old.job->n_variable; message.p && n_left >= 0; n_left--) {
+		struct job *job = arena_alloc(c->a, sizeof(*job));
+
+		c->why = (struct err){0};
+		if (job_read(c->a, &(struct record){.value = message}, job, &c->why) != DEAD_NONE)
+			break;
+		job->today = c->old.job->today;
+		if (job_bind(c->a, job, c->profile, &c->why) == DEAD_NONE) {
+			standard_choose(c->a, job, c->profile);
+			return job;
+		}
+		message = without_countdown(c, job, message);
+	}
+	return nullptr;
+}
+
+/* Binds the row on the email's day and on its own. Returns false if it cannot be compared. */
 static bool bind_row(struct comparison *c, const struct newer_row *row, struct str message)
 {
-	c->then = revision_bind(c->a, c->profile, message, c->old.job->today);
+	/* A row that the newest profile rejects must not pass under the email's version. */
+	c->profile = row->profile;
+	if (row->is_invalid && !bind_on_old_day(c, message))
+		return false;
+	c->profile = c->old.profile;
+	c->then = bind_on_old_day(c, message);
 	if (!c->then) {
 		c->profile = row->profile;
-		c->then = revision_bind(c->a, c->profile, message, c->old.job->today);
+		c->then = bind_on_old_day(c, message);
 	}
 	c->now = revision_bind(c->a, c->profile, message, row->today);
-	return c->then && c->now;
+	c->now = c->now ? c->now : c->then;
+	return c->then;
 }
 
-/* A valid row that cannot be compared has changed too much. A dropped one may be invalid. */
-static enum unsent_verdict verdict_if_unknown(const struct newer_row *row)
+/* A row that cannot be compared may have any amount and recipient. But a dropped row need not be a
+ * whole job, and a marked group may have unreadable rows of earlier emails, which stay so. */
+static enum unsent_verdict verdict_if_unknown(const struct comparison *c,
+					      const struct newer_row *row)
 {
-	return row->failed || row->is_unmarked || row->is_invalid ? UNSENT_STILL_RIGHT
-								  : UNSENT_OUTDATED;
+	const struct input *input = row->profile->input;
+	bool is_wrong = true;
+
+	if (row->is_unmarked && input && input->group_rows)
+		is_wrong = strcmp(c->why.code, "below_min") == 0;
+	else if (row->is_unmarked || row->failed)
+		is_wrong = str_starts(err_place(&c->why), "variables");
+	return is_wrong ? UNSENT_OUTDATED : UNSENT_STILL_RIGHT;
 }
 
 static enum unsent_verdict compare(struct comparison *c, const struct newer_row *row)
@@ -405,13 +449,10 @@ static enum unsent_verdict compare(struct comparison *c, const struct newer_row 
 	const struct str message = message_with_members(
 		c->a, row->message, (const char *const[]){"profile", nullptr}, &name);
 
-	c->profile = c->old.profile;
 	c->days = days_between(c->old.job->today, row->today);
 	c->text = text_fold(c->a, answer_words(c->a, c->old.profile, &c->old.text));
-	if (row->is_invalid || !bind_row(c, row, message)) {
-		c->profile = row->profile;
-		return is_below_min(c, message) ? UNSENT_OUTDATED : verdict_if_unknown(row);
-	}
+	if (!bind_row(c, row, message))
+		return verdict_if_unknown(c, row);
 	c->has_other_items = row->is_unmarked && c->profile->input && c->profile->input->group_rows;
 	c->draft = arena_alloc(c->a, sizeof(*c->draft));
 	*c->draft = (struct checked){.scratch = c->a, .text = c->old.text.text};
@@ -435,7 +476,8 @@ enum unsent_verdict unsent_compare(struct profiles *profiles, struct str stored,
 	struct comparison c = {.a = arena_new()};
 
 	c.old = revision_read(c.a, profiles, json);
-	const enum unsent_verdict verdict = c.old.job ? compare(&c, row) : verdict_if_unknown(row);
+	const enum unsent_verdict verdict =
+		c.old.job ? compare(&c, row) : verdict_if_unknown(&c, row);
 
 	arena_free(c.a);
 	json_free(json);

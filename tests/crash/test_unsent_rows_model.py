@@ -70,9 +70,9 @@ class Model:
             is_valid = event in ("same", "unprinted")
             if old and old.is_unsent and id not in waiting:
                 has_changed = (is_valid or event == "reminded") and old.row != row
-                if has_changed or event in drops | {"opted out", "unreadable"}:
+                if has_changed or event in drops | {"opted out", "unreadable", "invalid"}:
                     old.state, old.is_owed = "canceled", True
-                if event not in ("invalid", "absent"):
+                if event != "absent":
                     old.is_confirmed = False
             is_owed = event == "reminded" and self.emails[id] and self.emails[id][-1].is_owed
             last = self.emails[id] and self.emails[id][-1]

@@ -452,9 +452,11 @@ begin
 		doubt.sha := doubt.sha || e.sha;
 	end if;
 
-	-- A mark of sending is expected after the release, so it does not stop a queued email.
+	-- A mark of sending is expected after the release, so it does not stop a queued email,
+	-- unless the event is invalid, and so could not be compared with it.
 	doubt.first_key := coalesce(r.first_key, r.twin_key);
-	if (pending.action = 'cancel' or pending.action = 'stop' and not is_marked)
+	if (pending.action = 'cancel'
+			or pending.action = 'stop' and (not is_marked or e.kind = 'invalid'))
 		and result.action in ('store', 'unchanged', 'ignored')
 		and doubt.first_key is not null
 	then

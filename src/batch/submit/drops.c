@@ -137,12 +137,9 @@ static bool cancels_for_unreadable_cell(const struct item *item)
 	return item->row.kind == KIND_invalid && !item->row.is_below_min && item_cancels(item);
 }
 
-/* Most invalid rows leave a queued email alone, so those count for neither side. */
 static bool names_pending_job(const struct item *item)
 {
-	if (item->row.kind == KIND_invalid)
-		return item->plan.job_state == JOB_pending || item_cancels(item);
-	return item->row.kind < KIND_invalid &&
+	return item->row.kind <= KIND_invalid &&
 	       (item->plan.job_state == JOB_pending || item_has_unsent_email(item));
 }
 

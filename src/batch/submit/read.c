@@ -69,6 +69,22 @@ static void compare_with_output(struct reader *r, struct item *item)
 				  (struct newer_row){item->row.profile, .message = message});
 }
 
+/* An invalid row stops an unsent email, as it cancels a pending job. Only a value below its `min`
+ * is compared with the email first, because it may be a count of days that has run down. */
+static void judge_invalid(struct reader *r, struct item *item)
+{
+	const struct jobfile_line *line = r->line;
+
+	if (item->row.kind != KIND_invalid || !item->row.profile->send)
+		return;
+	if (line->job && strcmp(line->why.code, "below_min") == 0)
+		chunk_add_dropped(r->chunk, item,
+				  (struct newer_row){item->row.profile, line->text, r->run->day,
+						     .is_invalid = true});
+	else
+		item->row.email_effect = STOPS_EMAIL;
+}
+
 /* A made id is the hash of the row's values, so a row that is no job can still name one. */
 static bool needs_made_id(const struct reader *r, enum row_kind kind)
 {
@@ -89,8 +105,10 @@ static struct item *add_unwanted(struct reader *r, const struct job_line *line, 
 		known = nullptr;
 	struct item *found = known ? known : items_add(r->items, &item);
 
-	if (!known)
+	if (!known) {
 		compare_with_output(r, found);
+		judge_invalid(r, found);
+	}
 	found->row.has_filtered_row |= kind == KIND_filtered;
 	if (!r->line->is_id_doubtful) /* or it may be the value of another column */
 		found->row.id = arena_str(r->run->arena, line->job.id).p;
@@ -202,10 +220,6 @@ static void reject(struct reader *r, struct item *id, const char *reason, const 
 	if (id && id->row.kind == KIND_invalid && strcmp(why->code, "below_min") == 0) {
 		id->row.is_below_min = true;
 		id->row.drop_hash = hash_of_values(message);
-		if (id->row.profile->send && message.p && id->row.row_no == r->line->row_no)
-			chunk_add_dropped(r->chunk, id,
-					  (struct newer_row){id->row.profile, message, r->run->day,
-							     .is_invalid = true});
 	}
 	invalid_add(r->invalid_rows, r->chunk->arena, r->line, id, reason, why);
 	run_log_row(r->run, r->line->file, r->line->row_no, reason, why->text);

@@ -413,7 +413,8 @@ static enum run_state settle(const struct run *r, enum settled how)
 	return RUN_GONE;
 }
 
-/* An invalid event first cancels the job of a followed row. */
+/* An invalid event first cancels the job of a followed row, or stops its unsent email. A value that
+ * is out of range is compared with that email, because only the passing days may have moved it. */
 static enum run_state intake_reject(struct run *r, enum dead_reason reason, struct str detail)
 {
 	struct following *f = r->following;
@@ -424,11 +425,12 @@ static enum run_state intake_reject(struct run *r, enum dead_reason reason, stru
 	f->detail = arena_str(r->arena, detail);
 	f->event.kind = STR_OF("invalid");
 	f->event.id = str_c(nullptr);
-	f->event.stops_email = f->findings.is_opt_out_unreadable;
+	f->event.stops_email = true;
 	f->event.compared_no = ROW_NULL;
 	if (reason == DEAD_out_of_range && r->profile && r->profile->send &&
-	    !f->event.stops_email) {
+	    !f->findings.is_opt_out_unreadable) {
 		f->row = (struct newer_row){r->profile, r->message->value, .is_invalid = true};
+		f->event.stops_email = false;
 		f->event.compared_no = 0;
 	}
 	return RUN_FOLLOWING;

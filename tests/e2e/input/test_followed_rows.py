@@ -277,7 +277,7 @@ def test_events_stop_and_replace_queued_emails(stack, table):
     with Relay() as relay:
         sent = release_and_send(stack, table, relay)
     assert sent == [("dana12", 45), ("dana13", 100), ("dana2", 45)] + [
-        (mailbox, 100) for mailbox in ("dana5", "dana6", "dana9", "moved")
+        (mailbox, 100) for mailbox in ("dana5", "dana9", "moved")
     ]
     in_review = stack.sql("SELECT id, stop_reason FROM draftmill.v_review")
     assert in_review == [(f"10:{NOVEMBER}", "opted_out")]
@@ -300,17 +300,18 @@ def test_a_mapping_that_sends_follows_its_rows_by_default(stack, table):
     with Relay() as relay:
         table.make_overdue(1, **unmarked)
         release_and_send(stack, table, relay)
-        table.make_overdue(*range(2, 6), **unmarked)
+        table.make_overdue(*range(2, 6), 18, **unmarked)
         table.settle()
         release(table)
         table.make_overdue(*range(6, 17), **unmarked)
         table.settle()
 
         table.update(1, status="open", due_date=DECEMBER)  # its email is sent
-        table.update(2, status="paid")  # these four are queued
+        table.update(2, status="paid")  # these five are queued
         table.update(3, status="paid", amount_cents=0)
         table.update(4, reminded=True)
         table.update(5, status="disputed", amount_cents=4500)
+        table.update(18, reminded=True, amount_cents="many")
         table.update(6, status="paid")  # the others are held
         table.update(7, status="paid", amount_cents=0)
         table.update(8, status="paid", opted_out=True)
@@ -326,7 +327,7 @@ def test_a_mapping_that_sends_follows_its_rows_by_default(stack, table):
         table.make_overdue(17, **unmarked)  # no worker has stored its job yet
         table.update(17, status="paid")
         table.settle()
-        assert reviews(stack) == [2, 3, 5, 6, 7, 11, 12, 13, 14, 16, 17]
+        assert reviews(stack) == [2, 3, 5, 6, 7, 11, 12, 13, 14, 16, 17, 18]
 
         for no in 2, 5, 11, 13, 14, 16:
             decide(stack, review_of(stack, f"{no}:{NOVEMBER}"), "approve")
@@ -338,7 +339,7 @@ def test_a_mapping_that_sends_follows_its_rows_by_default(stack, table):
     assert sent == sorted(
         [(f"dana{no}", 100) for no in (1, 2, 4, 11, 13, 15, 16)] + [("dana5", 45), ("dana9", 45)]
     )
-    assert reviews(stack) == [3, 6, 7, 12, 14, 17] and not dead_letters(stack)
+    assert reviews(stack) == [3, 6, 7, 12, 14, 17, 18] and not dead_letters(stack)
     verify.everything(stack)
 
 

@@ -1,7 +1,7 @@
 """Random histories of invoices reach the relay alike through a file, an upload and a topic.
 
 Each night some rows change, and on some nights the queued emails are sent. The model is that each
-invoice gets one email, with the last readable amount, if its row allows one at that moment."""
+invoice gets one email, with the last amount, if its row allows one at that moment."""
 
 import json
 
@@ -48,7 +48,7 @@ class Books:
             change = self.dice.choice(CHANGES)
             if "spelling" not in change:
                 self.cells[no] |= change
-            elif no in self.owed and self.cells[no]["amount"] != "many":
+            elif no in self.owed:
                 self.is_respelled[no] = not self.is_respelled.get(no)
         first = len(self.cells) + 1
         for no in range(first, first + N_INVOICES // (2 if night == 0 else 10)):
@@ -59,9 +59,9 @@ class Books:
         return numbers
 
     def judge(self, no, amount, status, opted_out, **_):
-        if status != "open" or opted_out == "yes" or amount == "0.00":
+        if status != "open" or opted_out == "yes" or amount in ("0.00", "many"):
             self.owed.pop(no, None)
-        elif amount != "many":
+        else:
             self.owed[no] = int(amount)
 
     def rows(self, way, no):

@@ -78,13 +78,13 @@ def test_readable_rows_act_on_a_queued_email(mails, relay):
         invoice("same"),
     ]
     counts = mails.submit("tue", tonight, status=REFUSED)
-    assert only(counts, "replacing", "canceled") == dict(replacing=2, canceled=2)
+    assert only(counts, "replacing", "canceled") == dict(replacing=2, canceled=3)
     assert list(mails.reviews()) == ["gold"]
     standard = "SELECT standard FROM draftmill.job WHERE id = 'closed' ORDER BY revision"
     assert mails.stack.sql(standard) == [("used",), ("condition:owner",)]
     withdraw = "SELECT draftmill.withdraw(max(job_no)) FROM draftmill.job WHERE id = 'closed'"
     mails.stack.sql(withdraw)  # The simulated model's text has no amount.
-    sent = "older same unreadable younger".split()
+    sent = "older same younger".split()
     assert mails.send(relay) == [(id, 540) for id in sent]
 
 

@@ -50,18 +50,50 @@ def test_newer_rows_stop_and_replace(mails, relay):
 
 
 def test_harmless_changes_keep_them(mails, relay):
-    ids = "noted older unprinted invalid absent both".split()
+    ids = "noted older unprinted absent both".split()
     mails.submit("mon", map(invoice, ids), f"--today {day(-1)}")
     tonight = [
         invoice("noted", reminded="yes"),
         invoice("older", days_overdue="11"),
         invoice("unprinted", owner="south"),
-        invoice("invalid", amount="many"),
         invoice("both", reminded="yes", days_overdue="11"),
     ]
-    counts = mails.submit("tue", tonight, status=REFUSED)
+    counts = mails.submit("tue", tonight)
     assert not only(counts, "sent", "canceled", "stopped_emails", "changed")
     assert mails.send(relay) == sorted((id, 540) for id in ids)
+
+
+def test_an_invalid_row_stops_its_email(mails, relay):
+    def counted_down(id, **cells):
+        return invoice(id, days_overdue="9", **cells)
+
+    mails.change(variables=PROFILE["variables"] | {"days_overdue": {"type": "number", "min": 10}})
+    stopped = "amount address undated marked cheaper".split()
+    mails.submit("mon", map(invoice, stopped + ["aged", "noted"]), f"--today {day(-1)}")
+    tonight = [
+        invoice("amount", amount="45 net"),
+        invoice("address", email="elsewhere(at)example.com"),
+        invoice("undated", amount="45", due="########"),
+        invoice("marked", "elsewhere", customer="", reminded="yes"),
+        counted_down("cheaper", amount="45"),
+        counted_down("aged"),
+        counted_down("noted", reminded="yes"),
+    ]
+    assert mails.submit("tue", tonight, status=REFUSED)["stopped_emails"] == len(stopped)
+    sent = [("aged", 540), ("noted", 540)]
+    assert mails.send(relay) == sent
+    mails.submit("wed", [invoice(id, amount="45", reminded="yes") for id in stopped])
+    assert mails.send(relay) == sorted(sent + [(id, 45) for id in stopped])
+
+
+def test_a_spoiled_column_pauses_emails(mails, relay):
+    rows = [invoice(f"r{i}") for i in range(6)]
+    mails.submit("mon", rows)
+    spoiled = [row | {"amount": "########"} for row in rows] + [invoice("new")]
+    assert mails.submit("tue", spoiled, status=PAUSED)["waiting"] == 6
+    assert mails.send(relay) == [("new", 540)]
+    mails.submit("wed", rows)
+    assert len(mails.send(relay)) == 7
 
 
 def test_a_mark_does_not_lose_the_email(mails, relay):
@@ -122,6 +154,7 @@ def test_marks_in_grouped_rows(mails, relay):
     mails.submit("mon", sum((group(id, dict(amount=10), dict(amount=20)) for id in ids), []))
     tonight = group("all", due(10), due(20)) + group("some", due(10), dict(amount=20))
     tonight += group("longer", due(10), due(20), dict(amount=30))
+    tonight[0]["amount"] = "many"  # This row belongs to an earlier email.
     tonight += group("paid", due(10, status="paid"), dict(amount=20))
     assert mails.submit("tue", tonight)["stopped_emails"] == 1
     assert mails.send(relay) == [("all", 10), ("longer", 10), ("paid", 20), ("some", 10)]
