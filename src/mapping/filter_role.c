@@ -23,8 +23,9 @@ static const struct {
 	{HEADING_OTHER, "_payment_sent_ _inkasso_ _an_agentur_ _an_anwalt_ _à_l_agence_ "
 			"_a_agencia_ _a_la_agencia_"},
 	/* This comes early because of "Consent Form Sent". */
-	{HEADING_SENT, "_sent_ _gesendet_ _versendet_ _versandt_ _verschickt_ _envoyé _envoye_ "
-		       "_envoyee_ _enviad 送信済 配信済 送付済"},
+	{HEADING_SENT,
+	 "_sent_ _gesendet_ _versendet_ _versandt_ _verschickt_ _envoyé _envoye_ "
+	 "_envoyee_ _enviad 送信済 配信済 _送付済 案内送付済 書送付済 状送付済 メール送付済"},
 	/* A link is no opt-out, but "Unsubscribed via Link" is. */
 	{HEADING_REFUSAL, "unsubscribed _opted_out_ _abgemeldet_ _unsubscribe_link_click"},
 	{HEADING_OTHER, "url_ link_ _token_ _lien_ _enlace_ リンク"},
@@ -65,6 +66,18 @@ static const char addressees[] =
 	"_applicant _candidate _attendee _participant _supplier _vendor _address _email _e_mail "
 	"_draftmill_";
 
+/* "Reminder Sent" names a message, and "Date Sent" names nothing, but "Goods Sent" is no email. */
+static const char messages[] =
+	"mail_ mails_ _remind _notice _notif_ _notification _message _letter newsletter _alert "
+	"_invoice _statement _receipt _confirmation _invit _welcome _follow_up _followup _dunning "
+	"_form_ erinner mahn nachricht schreiben rechnung bestätigung einladung _courriel _relanc "
+	"_rappel _factur _correo _mensaje _recordatorio _aviso _notificaci "
+	"メール 通知 督促 催促 リマインド 案内 請求書";
+static const char fillers[] =
+	"_is_ _was_ _has_ _been_ _already_ _first_ _last_ _date_ _time _at_ _on_ _to_ _by_ _the_ "
+	"_utc_ _count_ _flag_ _status_ _after_ _data_ _am_ _an_ _bereits_ _zuletzt_ _kunde _le_ "
+	"_déjà_ _au_ _el_ _al_ _ya_ _fecha_ _de_";
+
 static bool has_part(struct str words, const char *parts)
 {
 	for (struct str rest = str_c(parts), part; str_part(&rest, " ", &part);)
@@ -80,6 +93,22 @@ static struct str words_of(struct arena *scratch, struct str column)
 	return arena_printf(scratch, "^_%.*s_$", STR_ARG(folded));
 }
 
+/* Whether a heading with one of the @verbs of sending is about the email. If it is not known to be,
+ * its condition stops a queued email like any other, because that can be undone. */
+static bool is_about_email(struct arena *scratch, struct str words, const char *verbs)
+{
+	if (has_part(words, messages))
+		return true;
+	for (struct str rest = words, word; str_part(&rest, "_", &word);) {
+		const struct str alone = arena_printf(scratch, "_%.*s_", STR_ARG(word));
+
+		if (!str_only(word, "^$0123456789") && word.n && !has_part(alone, verbs) &&
+		    !has_part(alone, fillers) && !has_part(alone, addressees))
+			return false;
+	}
+	return true;
+}
+
 enum heading filter_heading(struct arena *scratch, struct str column)
 {
 	const struct str words = words_of(scratch, column);
@@ -92,6 +121,8 @@ enum heading filter_heading(struct arena *scratch, struct str column)
 
 		if (!has_part(words, headings[i].parts))
 			continue;
+		if (meaning == HEADING_SENT && !is_about_email(scratch, words, headings[i].parts))
+			return HEADING_OTHER;
 		if (meaning == HEADING_CONSENT && has_part(words, withdrawals))
 			return HEADING_REFUSAL;
 		if (meaning == HEADING_REFUSAL && has_part(words, negated_refusals))

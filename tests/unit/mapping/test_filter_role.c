@@ -37,13 +37,16 @@ static void assert_role(const char *columns, const char *rest, enum filter_role 
 	"Werbeeinwilligung|Consentement|Consentimiento|配信同意"
 #define MARKS                                                                                      \
 	"Reminded|reminder_sent|sentAt|Notified|Last Reminder|Consent Form Sent|Gemahnt|"          \
+	"Sent|Date Sent|/after/sent_at|Welcome E-Mail Sent|Customer Notified|Invoice Sent|"        \
+	"Sent 2|Last Contacted|Emailed On|Zahlungserinnerung versendet|案内送付済|送付済|"         \
 	"Sent To|Sent to Customer|reminderSentToTheClient|Email sent to tenant on|"                \
 	"Erinnerung gesendet|Relancé|Envoyée le|Notificado|Recordatorio enviado|送信済み|通知済"
 #define OTHERS                                                                                     \
 	"Paid|Absent|Present|Sentiment|Adopted Out|Prioridad baja|unsubscribe_url|Consent Link|"   \
 	"Skip Reminder|Mahnsperre|Payment Sent|Sent to Collections|Sent to Agency|"                \
 	"Date Sent to Debt Collector|sent_to_lawyer|Customer Sent to Court|An Anwalt gesendet|"    \
-	"Payment Sent to Customer"
+	"Payment Sent to Customer|Goods Sent|refund_sent_at|Sample Mailed|Warehouse Notified|"     \
+	"Goods Sent to Customer|Invoice Payment Sent|Ware versandt|Colis envoyé|Pedido enviado|商品送付済"
 
 static void an_opt_out_drops_the_answer_that_refuses(void **state)
 {
