@@ -69,7 +69,8 @@ static void put_missing_rows(struct terminal *term, const struct json *batch)
 {
 	terminal_fill(term, batch,
 		      "\n*{batch}* was paused at {since@}, because a newer file had no usable "
-		      "rows,\nor dropped nearly all released ones. A later file that has the rows "
+		      "rows,\nor dropped or changed nearly all released ones. A later file "
+		      "that has the rows "
 		      "resumes it. Otherwise:\n"
 		      "  draftmill batch resume '{batch}'    # keeps its outputs and emails\n"
 		      "  draftmill batch cancel '{batch}'    # stops all that are unsent\n");

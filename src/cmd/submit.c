@@ -108,9 +108,9 @@ static void put_doubts(const struct json *counts, struct terminal *term)
 			      "them with --allow-empty.\n");
 	else
 		terminal_fill(term, counts,
-			      "[Waiting for a person: {waiting,#unsent email}. The input drops or "
-			      "lacks nearly all released rows, which may only mean that the export "
-			      "omits them.\n]");
+			      "[Waiting for a person: {waiting,#unsent email}. The input drops, "
+			      "lacks or changes nearly all released rows, which may only mean that "
+			      "the export omits or marks them.\n]");
 	for (size_t i = 0; i < json_size(batches); i++)
 		if (member_int(json_item(batches, i), "waiting"))
 			terminal_fill(term, json_item(batches, i),

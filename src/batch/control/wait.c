@@ -50,8 +50,8 @@ static const struct explanation {
 	 "the database may have lost commits in a failover or restore; check the budget and "
 	 "`draftmill verify --results`, then: draftmill batch resume '{batch}'"},
 	{"paused rows_missing", "paused",
-	 "a newer file had no usable rows, or dropped nearly all released ones; submit a file that "
-	 "has them, or keep them with: draftmill batch resume '{batch}'"},
+	 "a newer file had no usable rows, or dropped or changed nearly all released ones; submit "
+	 "a file that has them, or keep them with: draftmill batch resume '{batch}'"},
 	{"paused failing", "paused", "the model fails this batch's requests[ ({detail})] "
 				     "and serves other batches; for details: draftmill batch"},
 	{"paused escalations", "paused",

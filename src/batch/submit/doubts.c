@@ -293,7 +293,7 @@ void doubts_add_missing(struct doubts *d, struct item *item)
 	json_put_optional(o, "batch", str_c(item->plan.job_batch));
 	json_close(o, '}');
 	item->plan.new_doubt = RAISES_MISSING;
-	item->plan.action = ACTION_none;
+	item->plan.action = item->row.kind == KIND_valid ? ACTION_skip : ACTION_none;
 }
 
 /* ---- recording them ---- */

@@ -4,7 +4,8 @@
  *
  * One row with the new note "Account closed" needs another email. But the user's system may write
  * "Reminder sent" into the same column of every row that was released, which changes nothing. Only
- * the whole input shows which of the two has happened, so these rows wait for its end.
+ * a person can tell that from a note that makes every email wrong. So these rows wait for the end
+ * of the input, and if nearly all of a batch have changed, that batch pauses.
  */
 #include "standard_flips.h"
 
@@ -87,16 +88,20 @@ static void find_marked_batches(struct standard_flips *all)
 	}
 }
 
-bool flips_fill(struct standard_flips *all, struct chunk *chunk)
+bool flips_fill(struct standard_flips *all, struct doubts *doubts, struct chunk *chunk)
 {
 	if (all->first && !all->marked_batches)
 		find_marked_batches(all);
 	for (; all->first && !(chunk->n && chunk_is_full(chunk)); all->first = all->first->next) {
 		struct item *item = all->first->item;
 
-		if (item->row.kind != KIND_valid ||
-		    tfind(&item->plan.job_batch, all->marked_batches, items_compare_batches))
+		if (item->row.kind != KIND_valid)
 			continue;
+		if (tfind(&item->plan.job_batch, all->marked_batches, items_compare_batches)) {
+			if (item->plan.email_state != EMAIL_failed) /* Only a person retries it. */
+				doubts_add_missing(doubts, item);
+			continue;
+		}
 		item->row.email_effect = OUTDATES_EMAIL;
 		chunk_read_again(all->items->run, chunk, item, all->first->message,
 				 all->first->unmarked);

@@ -155,7 +155,7 @@ static void read_input(struct submission *s)
 	while (look_alikes_fill(s->look_alikes, chunk))
 		take_chunk(s, reader, chunk);
 	rows_plan_list(s->items, s->items->first, is_unwanted, false);
-	while (flips_fill(s->flips, chunk))
+	while (flips_fill(s->flips, s->doubts, chunk))
 		take_chunk(s, reader, chunk);
 	doubts_end_input(s->doubts);
 }

@@ -159,7 +159,12 @@ static void report_stopped_retries(struct counts *counts, const struct item *ite
 	run_log(counts->run, "no further attempt", why.text);
 }
 
-/* Counts what a row that is not valid, or is absent, does to its job. */
+static bool waits(const struct item *item)
+{
+	return item->plan.new_doubt == RAISES_MISSING && item->plan.doubt != DOUBT_CONFIRMED;
+}
+
+/* Counts what a row does to its job if it is not valid, is absent, or makes that job wait. */
 static void count_unwanted(struct counts *counts, const struct item *item)
 {
 	static const enum tally canceled[] = {[KIND_filtered] = TALLY_canceled_filtered,
@@ -171,7 +176,7 @@ static void count_unwanted(struct counts *counts, const struct item *item)
 	if (item->plan.action == ACTION_cancel || stops_email(item)) {
 		counts_add(counts, canceled[item->row.kind], item);
 		counts_add_effect(counts, item, EFFECT_CANCELED);
-	} else if (item->plan.new_doubt == RAISES_MISSING && item->plan.doubt != DOUBT_CONFIRMED) {
+	} else if (waits(item)) {
 		counts_add(counts, TALLY_waiting, item);
 		counts_add_effect(counts, item, EFFECT_WAITING);
 		counts->has_paused_emails |= item->plan.job_batch != nullptr;
@@ -192,7 +197,7 @@ void tally_items(struct items *items, struct counts *counts)
 			counts_add(counts,
 				   item->row.kind == KIND_valid ? TALLY_later_day : TALLY_spared,
 				   item);
-		else if (item->row.kind == KIND_valid)
+		else if (item->row.kind == KIND_valid && !waits(item))
 			count_valid(counts, item);
 		else if (item->row.kind != KIND_ignored)
 			count_unwanted(counts, item);

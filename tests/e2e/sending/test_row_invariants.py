@@ -88,18 +88,38 @@ def test_readable_rows_act_on_a_queued_email(mails, relay):
     assert mails.send(relay) == [(id, 540) for id in sent]
 
 
-@pytest.mark.parametrize("n_noted, n_replaced", [(9, 0), (8, 8)])
-def test_a_note_on_nearly_every_row_is_a_mark_of_sending(stack, n_noted, n_replaced):
+@pytest.mark.parametrize("n_noted, effect", [(9, "waiting"), (8, "replacing")])
+def test_a_note_on_nearly_every_row_may_be_a_mark_of_sending(stack, n_noted, effect):
+    def effects(rows, options=""):
+        counts = mails.submit("tue", rows, f"--dry-run {options}", status=None)
+        return only(counts, "waiting", "replacing")
+
     mails = Export(
         stack, f"noted{n_noted}", standard_text=PROFILE["standard_text"] | {"when": WHEN}
     )
     mails.submit("mon", [invoice(f"r{i}") for i in range(10)])
     tonight = [invoice(f"r{i}", owner="Reminder sent") for i in range(n_noted)]
-    assert mails.submit("tue", tonight, "--dry-run").get("replacing", 0) == n_replaced
+    assert effects(tonight) == {effect: n_noted}
     paid = [invoice(f"r{i}", status="paid") for i in range(n_noted, 10)]
-    assert "replacing" not in mails.submit("tue", tonight + paid, "--dry-run")
-    assert "replacing" not in mails.submit("tue", tonight, "--dry-run --complete")
+    assert effects(tonight + paid) == effects(tonight, "--complete") == {"waiting": n_noted}
     cancel(mails, "mon")
+
+
+@pytest.mark.parametrize("answer", ["resume", "cancel", "return"])
+def test_a_person_decides_what_such_a_note_means(stack, relay, answer):
+    mails = Export(stack, f"note-{answer}", standard_text=PROFILE["standard_text"] | {"when": WHEN})
+    rows = [invoice(id) for id in "ab"]
+    tonight = [row | {"owner": "Account closed"} for row in rows]
+    mails.submit("mon", rows)
+    assert mails.submit("tue", tonight, status=PAUSED)["waiting"] == 2
+    assert mails.send(relay) == []
+    if answer == "return":
+        mails.submit("wed", rows + [invoice("c", **PAID)])
+    else:
+        mails.run("batch", answer, mails.batch("mon"))
+    if answer == "resume":
+        assert not only(mails.submit("wed", tonight), "waiting", "replacing")
+    assert len(mails.send(relay)) == (0 if answer == "cancel" else 2)
 
 
 def test_an_invoice_that_is_both_open_and_paid(mails, relay):
