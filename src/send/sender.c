@@ -400,6 +400,8 @@ static bool is_overdue(void *sender, int64_t waited_ms)
 	return waited_ms >= (is_stopping ? STOPPING_SILENCE_MS : speedup_ms(PG_SILENCE_MS));
 }
 
+#define CANNOT_CONNECT_NOW "57P03"
+
 static enum status register_sender(struct sender *s, struct err *err)
 {
 	struct pg_rows *rows;
@@ -413,8 +415,8 @@ static enum status register_sender(struct sender *s, struct err *err)
 		return err_set(err, ST_INVALID,
 			       "this database login may not send; set user=draftmill_sender in "
 			       "database.conninfo. If that role is new, run `draftmill migrate`");
-	if (status != ST_OK)
-		return status;
+	if (status != ST_OK) /* For this code, see require_checked_restart() in SQL. */
+		return pg_failed_with(s->pg, CANNOT_CONNECT_NOW) ? ST_DOWN : status;
 	s->id = pg_int(rows, 0, 0);
 	pg_rows_free(rows);
 	log_info("sender_started", L_INT("sender_id", s->id),

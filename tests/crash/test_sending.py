@@ -298,6 +298,28 @@ def test_a_running_sender_notices_a_restored_snapshot(stack, relay):
     assert assert_true_states(mails, relay) == 30
 
 
+@pytest.mark.parametrize("is_restored", [True, False])
+def test_a_new_sender_waits_for_a_worker_after_a_restart(stack, relay, is_restored):
+    mails = Emails(stack, "may")
+    mails.write(reminder("first"))
+    if is_restored:
+        snapshot = Copy(stack, "snapshot")
+        mails.write(reminder("second"))
+        with sending(stack, relay):
+            mails.wait_settled()
+        restore(stack, snapshot)
+    else:
+        stack.stop_pg("fast")
+        stack.start_pg()
+    sender = start_sender(stack, relay)
+    wait_until(lambda: "a worker has checked" in sender.log())
+    assert not events(sender, "sender_started")
+    ready(stack.start_worker())
+    expected = "unknown" if is_restored else "sent"
+    wait_until(lambda: events(sender, "sender_started") and mails.emails()["first"] == expected)
+    assert set(relay.counts().values()) == {1}
+
+
 def test_jobs_that_run_again_after_lost_commits_send_nothing_unasked(stack, relay):
     mails = Emails(stack, "may")
     alone = {"profile": "may", "source": "may"}

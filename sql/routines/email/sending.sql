@@ -28,10 +28,24 @@ begin
 	end if;
 end $$;
 
+-- Raises an error if PostgreSQL has restarted, and no worker or older sender has looked for lost
+-- commits since. A restored disk snapshot looks like a restart, and a new sender has no evidence of
+-- its own. It takes this error code for an outage, and so keeps trying.
+create or replace function require_checked_restart() returns void
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	e constant epoch := (select epoch from epoch order by epoch_no desc limit 1);
+begin
+	if e.server_started_at <> pg_postmaster_start_time() and epoch_break(e) is null then
+		raise exception 'PostgreSQL has restarted; sending begins once a worker has '
+			'checked that it was not restored' using errcode = 'cannot_connect_now';
+	end if;
+end $$;
+
 -- Returns an id for a new sender. Its first step creates its row and its lease.
 create or replace function register_sender(built_for int default null) returns bigint
 language sql security definer set search_path = draftmill, pg_temp as $$
-	select require_schema(built_for), require_real_models();
+	select require_schema(built_for), require_real_models(), require_checked_restart();
 	delete from sender where lease_until < now() - interval '7 days';
 	select nextval('worker_worker_id_seq');
 $$;
