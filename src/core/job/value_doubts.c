@@ -180,11 +180,15 @@ void value_doubts_count_past(struct arena *a, struct past_dates **all, int file,
 	}
 }
 
-/* Only rows whose own date is still to come can tell history from a deadline. A single row is no
- * evidence about itself, but overdue invoices beside it show that `due - 30 days` is history. */
+/* Only rows whose own date is still to come can tell history from a deadline. Overdue invoices
+ * beside them show that `due - 30 days` is history. A few rows are no evidence, because they may
+ * all be late, and their reviews cost little. */
 static bool is_mostly_past(const struct past_dates *dates)
 {
-	return dates->n_doubted > dates->n_ahead && dates->n_past > 1;
+	enum { PAST_ROWS_MIN = 10, DOUBTED_PER_AHEAD_MIN = 9 };
+
+	return dates->n_doubted && dates->n_past >= PAST_ROWS_MIN &&
+	       dates->n_doubted >= DOUBTED_PER_AHEAD_MIN * dates->n_ahead;
 }
 
 struct str value_doubts_mark_history(struct arena *a, const struct past_dates *all, int file,

@@ -27,8 +27,8 @@ VARIABLES = {
 }
 NEEDS_ZANZIBAR = {"type": "regex", "pattern": "Zanzibar"}
 NO_REPAIRS = PROFILE["limits"] | {"max_repairs": 0}
-CAUSES = {
-    "plain": None,
+PLAIN = [f"plain{i}" for i in range(6)]  # It takes ten rows to show that `booked` is history.
+CAUSES = dict.fromkeys(PLAIN) | {
     "german": None,
     "epoch": "a placeholder date in born",
     "old": "a two-digit year far ahead in born",
@@ -77,7 +77,7 @@ class Bookings(Emails):
     def rows(self):
         return [
             self.row("late", days=5),
-            self.row("plain"),
+            *map(self.row, PLAIN),
             self.row("german", language="de", price="€1.789"),
             self.row("epoch", born="01/01/70"),
             self.row("old", born="14/03/55"),

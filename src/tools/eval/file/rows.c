@@ -252,7 +252,7 @@ static void take_line(struct reader *r, enum jobfile_result got, const struct jo
 		reject(r, row, line->error, &line->why);
 }
 
-/* As in `submit`, a date that is past in most rows is no deadline, and needs no review. */
+/* As in `submit`, a date that is past in nearly all rows is no deadline, and needs no review. */
 static void mark_history(struct reader *r)
 {
 	struct eval *e = r->e;

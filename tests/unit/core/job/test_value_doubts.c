@@ -182,14 +182,21 @@ static const char *cause_among(const char *others)
 	return cause_of(value_doubts_mark_history(a, dates, 0, profile, own));
 }
 
-static void a_date_that_has_passed_in_most_rows_is_history(void **state)
+#define THRICE(dates) dates dates dates
+#define LATE " 2027-01-02"
+#define EARLY " 2027-06-01"
+#define OVERDUE " 2026-11-01"
+
+static void a_date_that_has_passed_in_nearly_all_of_many_rows_is_history(void **state)
 {
-	assert_string_equal(cause_among(" 2027-01-02"), "");
-	assert_string_equal(cause_among(" 2027-01-02 2027-06-01"), "");
-	assert_string_equal(cause_among(" 2026-11-01 2026-12-01"), "");
+	assert_string_equal(cause_among(THRICE(THRICE(LATE))), "");
+	assert_string_equal(cause_among(THRICE(THRICE(LATE)) EARLY), "");
+	assert_string_equal(cause_among(THRICE(THRICE(OVERDUE))), "");
 	assert_string_equal(cause_among(""), PASSED);
-	assert_string_equal(cause_among(" 2027-01-02 2027-06-01 2027-06-02"), PASSED);
-	assert_string_equal(cause_among(" 2026-10-01 2026-11-01 2026-12-01 2027-06-01"), PASSED);
+	assert_string_equal(cause_among(LATE), PASSED);
+	assert_string_equal(cause_among(LATE EARLY), PASSED);
+	assert_string_equal(cause_among(THRICE(THRICE(LATE)) EARLY EARLY), PASSED);
+	assert_string_equal(cause_among(THRICE(THRICE(OVERDUE)) EARLY), PASSED);
 }
 
 /* Returns the amount of the last job that has a "789", or the code of its error. */
@@ -297,7 +304,7 @@ static void a_stored_job_keeps_the_meaning_that_it_was_accepted_with(void **stat
 	assert_true(bind_message(stored_and_reread(amount)));
 	assert_string_equal(exact_x(), "1789");
 
-	assert_string_equal(cause_among(" 2027-01-02"), "");
+	assert_string_equal(cause_among(THRICE(THRICE(LATE))), "");
 	assert_string_equal(cause_of(stored_and_reread(date)), "");
 	assert_string_equal(cause_among(""), PASSED);
 	assert_string_equal(cause_of(stored_and_reread(date)), PASSED);
@@ -328,7 +335,7 @@ int main(void)
 		T(a_century_applies_only_to_its_own_variable),
 		T(a_deadline_is_doubted_once_it_has_passed),
 		T(only_a_date_that_can_reach_the_reader_is_doubted),
-		T(a_date_that_has_passed_in_most_rows_is_history),
+		T(a_date_that_has_passed_in_nearly_all_of_many_rows_is_history),
 		T(a_lone_point_is_read_by_its_column_and_then_its_language),
 		T(each_column_has_its_own_decimal_mark),
 		T(what_a_file_shows_is_no_part_of_a_row),
