@@ -4,12 +4,16 @@
 An event that is late or repeated changes nothing, because only a higher revision replaces a text.
 A withdrawal clears the text but keeps its revision, so neither that output nor an older one can
 come back. See config/manual/messages.md.
+
+An output that is too large for Kafka is read with psql, which takes its login from PGHOST, PGUSER
+and so on. If that fails, the program stops, and its next run starts at the same event.
 """
 
 import contextlib
 import json
 import re
 import sqlite3
+import subprocess
 import sys
 from typing import Any
 
@@ -24,16 +28,33 @@ STORE = """
 OPTIONS = {"group.id": "catalog", "auto.offset.reset": "earliest", "enable.auto.commit": False}
 
 
+def omits_output(event: dict[str, Any]) -> bool:
+    has_output = (
+        event["kind"] == "released"
+        or event.get("outcome") in ("passed", "direct")
+        or event.get("verdict") in ("approve", "edit")
+    )
+    return has_output and "content_omitted" in event and "held" not in event
+
+
+def omitted_members(job_no: int) -> Any:
+    """Returns no members if the output has been withdrawn, or if draftmill emails it."""
+    query = f"""
+        select json_build_object('delivery_key', delivery_key, 'text', text)
+        from draftmill.v_output where job_no = {job_no} and delivery_key is not null"""
+    return json.loads(subprocess.check_output(["psql", "-XAtc", query]) or "{}")
+
+
 def store(database: sqlite3.Connection, event: dict[str, Any]) -> None:
     job = event["job"]
     if job["source"] != "catalog":
         return
+    if omits_output(event):
+        event |= omitted_members(int(event["job_no"]))
     if event["kind"] == "withdrawn":
         database.execute(STORE, (job["id"], job["revision"], None))
     elif "delivery_key" in event:
         database.execute(STORE, (job["id"], job["revision"], event["text"]))
-    elif event.get("content_omitted"):
-        print(f"Too large for Kafka: see `draftmill show {event['job_no']}`", file=sys.stderr)
 
 
 def main(properties_path: str) -> None:

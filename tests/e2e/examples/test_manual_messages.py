@@ -93,3 +93,44 @@ def test_the_table_has_only_current_outputs(page, stack, shell):
     )
     table = {id: row for id, row in stored(shell).items() if id not in ends}
     assert text and table == {"kettle": [20, text], "lamp": [20, None]}
+
+
+def test_an_output_that_is_too_large_for_its_event_reaches_the_table(own_stack):
+    stack = own_stack
+    profile = {
+        "task": "Describe the product.",
+        "mode": "oneshot",
+        "models": {"generator": "drafting"},
+        "limits": {"max_cost_usd": 1},
+        "variables": {"photo": {"type": "string", "private": True}},
+    }
+
+    def product(id, photo_bytes=910_000, **members):
+        variables = {"photo": "x" * photo_bytes}
+        job = {"source": "catalog", "id": id, "profile": "product", "variables": variables}
+        return job | {"draft": f"A café {id}."} | members
+
+    with Shell(stack) as shell:
+        shell.write("config/profiles/product.yaml", yaml.safe_dump(profile))
+        # The mock broker makes a group's second member wait for the session timeout.
+        shell.write("kcat.conf", f"bootstrap.servers={stack.brokers}\nsession.timeout.ms=6000\n")
+        send(stack, product("lamp", 1, draft="An old lamp."))
+        drain(stack)
+        send(stack, product("lamp", revision=10), product("chair"))
+        send(stack, *(product(id, batch=id, hold=True) for id in ("table", "shelf")))
+        drain(stack)
+        shell("draftmill batch release table && draftmill withdraw chair")
+        drain(stack)
+        ends = repeat_outputs(stack)
+
+        # Without the database, the consumer must stop before it commits the event's offset.
+        command = f"{sys.executable} config/recipes/consumer.py kcat.conf"
+        shell(f"PGDATABASE=missing {command}", status=1)
+        consumer = shell.start(command)
+        wait_until(lambda: ends <= set(stored(shell)), what=consumer.log)
+        consumer.kill()
+        assert {id: row for id, row in stored(shell).items() if id not in ends} == {
+            "lamp": [10, "A café lamp."],
+            "table": [0, "A café table."],
+            "chair": [0, None],
+        }
