@@ -33,7 +33,7 @@ providers:
 # so verify them and the limits against the provider's documentation before running jobs.
 # `store: false` keeps prompts and responses out of your project's logs at OpenAI and Google.
 # Remove it for a server that rejects it, such as Vertex AI.
-# OpenAI's regional hosts, such as eu.api.openai.com, charge a tenth more than these prices.
+# At OpenAI's regional hosts, such as eu.api.openai.com, draftmill adds a tenth to these prices.
 # Its models have a window of 1,050,000 tokens, but take at most 922,000 as input.
 models:
   drafting:

@@ -14,6 +14,9 @@ extern const struct field_row model_rows[];	 /* fill a struct model */
 extern const struct field_type as_model;	 /* reads them, and checks the order of prices */
 extern const struct field_row role_model_rows[]; /* fill N_ROLES models, in the stored form */
 
+/* Gives @model a copy of its prices, in @a, at @percent of each. */
+void model_raise_prices(struct arena *a, struct model *model, int64_t percent);
+
 /* Returns the models of all roles as canonical JSON, in @a. Unused roles are omitted. */
 struct str role_models_json(struct arena *a, const struct model model[N_ROLES]);
 

@@ -13,6 +13,7 @@
 #include "io/llm/api/api.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 enum { MODELS_JSON_BYTES_MAX = 16 << 20 };
 /* The default cache write price is 1.25 times the input price, and must also be in range. */
@@ -107,8 +108,9 @@ const struct field_row model_rows[] = {
 	 "Price of a flex response as a percentage of the list price.",
 	 MODEL(flex_price_percent), .fallback = "50", RANGE(1, 100), .unit = "percent"},
 	{"us_price_percent", &as_integer,
-	 "Price of Anthropic's US-only inference as a percentage of `prices`. Defaults to 110. Set "
-	 "it to 100 if `prices` include the surcharge.",
+	 "Price of Anthropic's US-only inference, or at any of OpenAI's regional hosts, as a "
+	 "percentage of `prices`. Defaults to 110. Set it to 100 if `prices` include the "
+	 "surcharge.",
 	 MODEL(us_price_percent), RANGE(100, 200), .unit = "percent"},
 	{"fallback", &as_line,
 	 "Standard-tier model that takes over a job after the flex tier rejects a call five times.",
@@ -267,6 +269,26 @@ static const struct field_type as_extra_body = {"map", NODE_MAP | FIELD_TEXT_KIN
 						field_write_text, "JSON in a flag or variable"};
 static const struct field_type as_price = {"map", NODE_MAP, read_price, field_write_map, nullptr};
 const struct field_type as_model = {"map", NODE_MAP, read_model, field_write_map, nullptr};
+
+/* Rounds up, but stays within the range in which a stored price can be read again. */
+static int64_t raised(int64_t price, int64_t percent, int64_t usd_max)
+{
+	return MIN((price * percent + 99) / 100, usd_max * ONE_USD);
+}
+
+void model_raise_prices(struct arena *a, struct model *model, int64_t percent)
+{
+	struct price *price = arena_array(a, struct price, model->n_price);
+
+	for (int i = 0; i < model->n_price; i++) {
+		price[i] = model->price[i];
+		price[i].in = raised(price[i].in, percent, PRICE_USD_MAX);
+		price[i].cached = raised(price[i].cached, percent, PRICE_USD_MAX);
+		price[i].cache_write = raised(price[i].cache_write, percent, CACHE_WRITE_USD_MAX);
+		price[i].out = raised(price[i].out, percent, PRICE_USD_MAX);
+	}
+	model->price = price;
+}
 
 struct str role_models_json(struct arena *a, const struct model model[N_ROLES])
 {

@@ -6,8 +6,11 @@
 
 #include "base/text/domain.h"
 #include "base/text/suggest.h"
+#include "io/config/model.h"
+#include "io/llm/api/api.h"
 
 #include <arpa/inet.h>
+#include <fnmatch.h>
 
 static void check_model(struct field_reader *r, const struct settings *s, const struct model *model,
 			const struct node *node)
@@ -41,6 +44,23 @@ void settings_check_models(struct field_reader *r, const struct node *root,
 		check_model(r, s, &s->model[i], node_item(node_get(root, STR_OF("models")), i));
 }
 
+/* OpenAI's regional hosts charge more for every call, and their responses do not say so. The
+ * surcharge goes into the prices, so that estimates, reservations and charges all include it. */
+static void add_regional_surcharge(struct arena *a, const struct provider *provider,
+				   struct model *model)
+{
+	enum { DEFAULT_PERCENT = 110 };
+	static const char regional_url[] = "https://[a-z][a-z].api.openai.com[:/]*";
+	const char *url = provider ? provider->base_url : nullptr;
+	const int64_t percent = model->us_price_percent ? model->us_price_percent : DEFAULT_PERCENT;
+
+	if (model->api != llm_api_named(STR_OF("openai")))
+		return;
+	model->us_price_percent = 0; /* Otherwise each reservation would add it again. */
+	if (url && fnmatch(regional_url, url, FNM_CASEFOLD) == 0)
+		model_raise_prices(a, model, percent);
+}
+
 /* A vendor's account may log requests by default, where no erasure reaches them, and may default to
  * a costlier service tier. Other servers may reject the members that prevent both. */
 void settings_complete_models(struct settings *s)
@@ -54,6 +74,7 @@ void settings_complete_models(struct settings *s)
 		model[i] = s->model[i];
 		model[i].may_be_logged = is_at_vendor && model[i].api->has_store;
 		model[i].names_standard_tier = is_at_vendor && model[i].tier != TIER_ACCOUNT;
+		add_regional_surcharge(s->arena, provider, &model[i]);
 	}
 	s->model = model;
 }

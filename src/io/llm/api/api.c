@@ -113,7 +113,8 @@ enum status llm_api_check(const struct model *model, struct err *err)
 			      "the %s API does not support this mode; "
 			      "use json_schema or none",
 			      api->name);
-	if (model->us_price_percent && !api->us_price_percent)
+	/* For OpenAI, the settings add the surcharge to the prices, by the provider's host. */
+	if (model->us_price_percent && !api->us_price_percent && strcmp(api->name, "openai") != 0)
 		return ERR_IN(err, ST_INVALID, "us_price_percent",
 			      "the %s API does not report US-only inference; "
 			      "include any surcharge in `prices`",

@@ -5,6 +5,7 @@
 #include "core/job/llm_api.h"
 #include "core/loop/prompt.h"
 #include "golden.h"
+#include "io/config/model.h"
 #include "settings_fixture.h"
 
 #include <stdio.h>
@@ -457,6 +458,42 @@ static void only_a_vendor_s_own_endpoint_is_asked_for_the_standard_tier(void **s
 	}
 }
 
+static void a_regional_host_of_openai_raises_every_price(void **state)
+{
+	static const struct {
+		const char *url, *keys;
+		int64_t percent;
+	} cases[] = {
+		{"https://eu.api.openai.com/v1", "", 110},
+		{"https://us.api.openai.com/v1/", "    tier: flex\n", 110},
+		{"https://JP.api.openai.com:443/v1", "", 110},
+		{"https://eu.api.openai.com/v1", "    us_price_percent: 120\n", 120},
+		{"https://eu.api.openai.com/v1", "    us_price_percent: 100\n", 100},
+		{"https://api.openai.com/v1", "    us_price_percent: 120\n", 100},
+		{"https://mtls.api.openai.com/v1", "", 100},
+		{"https://eu.api.openai.com.example/v1", "", 100},
+		{"https://gateway.example/eu.api.openai.com/v1", "", 100},
+	};
+
+	assert_int_equal(read_model_keys(""), 0);
+	const struct price listed = settings.model[0].price[0];
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		setenv("OPENAI_BASE_URL", cases[i].url, 1);
+		assert_int_equal(read_model_keys(cases[i].keys), 0);
+		const struct model roles[N_ROLES] = {[ROLE_GENERATOR] = settings.model[0]};
+		const struct model *stored =
+			&role_models_read(a, role_models_json(a, roles))[ROLE_GENERATOR];
+		const int64_t percent = cases[i].percent;
+
+		assert_int_equal(stored->price->in * 100, listed.in * percent);
+		assert_int_equal(stored->price->cached * 100, listed.cached * percent);
+		assert_int_equal(stored->price->cache_write * 100, listed.cache_write * percent);
+		assert_int_equal(stored->price->out * 100, listed.out * percent);
+		assert_int_equal(stored->us_price_percent, 0);
+	}
+}
+
 static void assert_extra_body(const char *yaml, const char *json)
 {
 	assert_int_equal(read_model_keys(arena_printf(a, "    extra_body: %s\n", yaml).p), 0);
@@ -689,6 +726,7 @@ int main(void)
 		TEST(extra_body_keeps_the_types_of_yaml),
 		TEST(only_a_vendor_s_own_endpoint_is_asked_not_to_store),
 		TEST(only_a_vendor_s_own_endpoint_is_asked_for_the_standard_tier),
+		TEST(a_regional_host_of_openai_raises_every_price),
 		TEST(an_invalid_extra_body_is_refused),
 		TEST(a_variable_replaces_extra_body_with_json),
 		TEST(prices_are_exact_and_hold_from_their_day),
