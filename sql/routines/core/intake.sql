@@ -18,7 +18,7 @@
 --   follows            Name `predecessor` as the previous revision in the job's events.
 --   keeps              Reuse the earlier text in `kept`, or write a new one if `kept` is null.
 --   follows_rejection  Require a review, because of the earlier rejection described in `kept`.
---   later              Retry, because a row is locked or an earlier revision must be stored first.
+--   later              Retry, because a row is locked or another revision must be stored first.
 --
 -- These verdicts refuse the job:
 --   invalid_source  Its id is new, and its `default_source` is invalid.
@@ -106,6 +106,23 @@ begin
 			range between unbounded preceding and 1 preceding)
 	) compared
 	where place <> first_place or place <> last_place;
+end $$;
+
+-- Finds the @jobs that arrived behind a higher revision among them, and are not superseded yet.
+-- Such a job waits for that revision, which supersedes it unless it is refused. The two must agree
+-- in `batch` and `held`, because otherwise the higher one waits in order to inherit those values.
+create or replace function behind_higher_revisions(jobs new_job[]) returns setof bigint
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return query
+	select job_no
+	from (
+		select job_no, first_key, revision,
+			max(revision) over (partition by first_key, batch, held order by job_no)
+				as highest
+		from unnest(jobs)
+	) arrived
+	where revision < highest and not exists (select from newer_revisions(first_key, revision));
 end $$;
 
 -- Whether all @jobs are plain: they are the first revisions of ids that nobody has submitted,
@@ -335,12 +352,11 @@ begin
 	end if;
 end $$;
 
--- Checks the new @jobs of a worker's commit, and returns a verdict for each job that must not be
--- stored as it is. The head of this file lists the verdicts. The first rule that applies wins.
-create or replace function place_jobs(jobs new_job[])
+-- Returns the verdicts of place_jobs(). For each job, the first rule that applies wins.
+create or replace function intake_verdicts(jobs new_job[])
 returns table (number bigint, verdict text, home text, is_held boolean, kept json,
 	predecessor bigint)
-language plpgsql security definer set search_path = draftmill, pg_temp as $$
+language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	facts record;
 	job new_job;
@@ -414,6 +430,26 @@ begin
 		select t.number, t.verdict, null, null::boolean, t.kept, null::bigint
 		from texts_to_keep(revised, are_rows, versions) t;
 	end if;
+end $$;
+
+-- Checks the new @jobs of a worker's commit, and returns a verdict for each job that must not be
+-- stored as it is. The head of this file lists the verdicts.
+create or replace function place_jobs(jobs new_job[])
+returns table (number bigint, verdict text, home text, is_held boolean, kept json,
+	predecessor bigint)
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	waiting constant bigint[] := array(
+		select behind_higher_revisions(jobs)
+		where exists (select from unnest(jobs) where revision > 0));
+begin
+	-- The other jobs are placed as if the waiting ones had not arrived yet.
+	if waiting <> '{}' then
+		return query
+		select unnest(waiting), 'later', null, null::boolean, null::json, null::bigint;
+		jobs := array(select j from unnest(jobs) j where j.job_no <> all(waiting));
+	end if;
+	return query select * from intake_verdicts(jobs);
 end $$;
 
 -- ---- duplicates that ask for their result ----

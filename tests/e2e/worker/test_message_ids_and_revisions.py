@@ -237,6 +237,51 @@ def test_events_name_the_revision_that_they_supersede(stack):
         } == {100: None, 200: {"revision": 100}, 300: {"revision": 200}}
 
 
+@pytest.mark.parametrize(
+    "arrivals, waiting",
+    [
+        ([("a", 1, "x"), ("a", 0, "x")], [1]),
+        ([("a", 30, None), ("a", 10, None), ("a", 20, None), ("a", 40, None)], [1, 2]),
+        ([("a", 0, "x"), ("a", 1, "x"), ("a", 1, "x")], []),
+        ([("a", 1, "x"), ("b", 0, "x")], []),
+        ([("a", 1, "y"), ("a", 0, "x")], [0]),  # The higher one may inherit a hold or a budget.
+    ],
+)
+def test_which_revisions_of_one_commit_wait(stack, arrivals, waiting):
+    jobs = [
+        {"job_no": no, "first_key": id * 32, "revision": revision, "batch": batch, "held": False}
+        for no, (id, revision, batch) in enumerate(arrivals)
+    ]
+    assert stack.sql(
+        "SELECT number FROM draftmill.place_jobs(array("
+        " SELECT j FROM json_populate_recordset(null::draftmill.new_job, %s) j))"
+        " WHERE verdict = 'later' ORDER BY 1",
+        [json.dumps(jobs)],
+    ) == [(no,) for no in waiting]
+
+
+def test_a_revision_right_behind_a_higher_one_makes_no_call(stack):
+    desk = Desk(stack, "behind", send=None)
+
+    def message(id, revision, **members):
+        return {"profile": "behind"} | desk.row(id, revision=revision, draft=None, **members)
+
+    orders = {"ones": (1, 0), "tens": (10, 0), "three": (30, 10, 20), "twice": (1, 0, 0, 1)}
+    messages = [message(id, revision) for id, order in orders.items() for revision in order]
+    messages += [message("refused", 10, customer=address("behind-gone")), message("refused", 0)]
+    send(stack, *messages, partition=0)
+    desk.erase("gone")
+    drain(stack)
+    columns = "revision, stop_reason = 'superseded', n_calls"
+    ends = desk.select(columns, "job JOIN draftmill.outcome USING (job_no)")
+    assert [end[1:3] for end in ends if end[0] == "refused"] == [(0, False)]
+    for id, order in orders.items():
+        assert [end[1] for end in ends if end[0] == id] == sorted(set(order))
+
+    # If a commit happens to end between two revisions, the lower one may be stored first.
+    assert {n_calls for *_, is_superseded, n_calls in ends if is_superseded} == {0}
+
+
 def test_people_see_the_rejection_that_a_revision_follows(stack):
     desk = Desk(stack, "shown")
     desk.write(desk.row("a", review=True))
