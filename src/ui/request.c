@@ -292,7 +292,7 @@ void request_fragment(struct ui_request *req, int status, const char *template)
 
 	request_put(req, "lang", language_names[req->language]);
 	if (req->room.is_exceeded) {
-		request_fail_too_large(req, "the page has too much data, or a NUL byte");
+		request_fail_too_large(req, "the page has too much data");
 		return;
 	}
 	template_render(&renderer, arena_printf(req->a, "{{>%s}}\n", template), req->data, &html);

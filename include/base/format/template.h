@@ -36,11 +36,11 @@ const struct template_data *template_data_of_json(struct arena *, const struct j
 /* What a bounded tree may still take. */
 struct template_room {
 	size_t n_bytes, n_values;
-	bool is_exceeded; /* or a string had a NUL byte; the tree must then not be rendered */
+	bool is_exceeded; /* The tree must then not be rendered. */
 };
 
 /* Returns the root of a tree for untrusted data, which uses up @room. It borrows only the names
- * that its caller passes. In its copies of strings, each byte of invalid UTF-8 becomes U+FFFD. */
+ * that its caller passes. In its copies of strings, NUL and invalid UTF-8 become U+FFFD. */
 struct template_data *template_data_new_bounded(struct arena *, struct template_room *room);
 
 /* These append a member to an object or, if @name is NULL, an item to a list. */

@@ -28,15 +28,30 @@ static bool take_room(struct template_room *room, size_t n_bytes, size_t n_value
 	return !room->is_exceeded;
 }
 
+/* Returns a copy of @text with U+FFFD for each NUL and each byte of invalid UTF-8. */
+static struct str repaired(struct arena *a, struct str text)
+{
+	enum { REPLACEMENT_CHARACTER = 0xFFFD };
+	struct buf valid = BUF(3 * text.n); /* U+FFFD has three bytes */
+
+	for (size_t at = 0; at < text.n;) {
+		const int32_t c = text_next(text, &at);
+
+		text_put(&valid, c ? c : REPLACEMENT_CHARACTER);
+	}
+	return arena_take(a, &valid);
+}
+
 /* Returns the string that the tree of @value stores for @text. */
 static struct str keep(struct template_data *value, struct str text)
 {
 	if (!value->room || !text.p)
 		return text;
-	value->room->is_exceeded |= memchr(text.p, '\0', text.n) != nullptr;
 	if (!take_room(value->room, text.n, 0))
 		return str_c(nullptr);
-	return (text_is_utf8(text) ? arena_str : text_to_utf8)(value->arena, text);
+	if (!text_is_utf8(text) || memchr(text.p, '\0', text.n))
+		return repaired(value->arena, text);
+	return arena_str(value->arena, text);
 }
 
 /* Without room, this returns @parent, so that the caller's writes need no more memory. */

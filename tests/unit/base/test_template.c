@@ -102,6 +102,17 @@ static void a_bounded_tree_copies_and_repairs_its_strings(void **state)
 	assert_str(arena_take(*state, &out), "[a][\uFFFD&lt;]1.5");
 }
 
+static void a_bounded_tree_replaces_nul_bytes(void **state)
+{
+	struct template_room room = {.n_bytes = 100, .n_values = 1};
+	struct template_data *data = template_data_new_bounded(*state, &room);
+	struct buf out = BUF(100);
+
+	template_add_text(data, "text", STR_OF("\0a\0\xff<"));
+	template_render(&(struct renderer){.is_html = true}, STR_OF("{{text}}"), data, &out);
+	assert_str(arena_take(*state, &out), "\uFFFDa\uFFFD\uFFFD&lt;");
+}
+
 static void a_bounded_tree_stops_at_its_limits(void **state)
 {
 	static const struct {
@@ -111,7 +122,7 @@ static void a_bounded_tree_stops_at_its_limits(void **state)
 	} cases[] = {{2, STR("cd"), false},
 		     {2, STR("cde"), true},
 		     {1, STR("c"), true},
-		     {2, STR("\0"), true}};
+		     {2, STR("\0"), false}};
 
 	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
 		struct template_room room = {.n_bytes = 4, .n_values = cases[i].n_values};
@@ -130,6 +141,7 @@ int main(void)
 		ARENA_TEST(html_is_escaped_and_keeps_its_lines),
 		ARENA_TEST(an_empty_expansion_takes_its_heading_along),
 		ARENA_TEST(a_bounded_tree_copies_and_repairs_its_strings),
+		ARENA_TEST(a_bounded_tree_replaces_nul_bytes),
 		ARENA_TEST(a_bounded_tree_stops_at_its_limits),
 	};
 
