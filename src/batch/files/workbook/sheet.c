@@ -74,19 +74,29 @@ struct sheet {
 
 /* ---- parsing ---- */
 
+/* Reads a column's letters, and removes them from the beginning of @text. */
+static bool read_column(struct str *text, int32_t *out)
+{
+	int32_t column = 0;
+	size_t at = 0;
+
+	for (; at < text->n && isalpha((unsigned char)text->p[at]) && column <= SHEET_COLUMNS_MAX;
+	     at++)
+		column = column * ('Z' - 'A' + 1) + toupper((unsigned char)text->p[at]) - 'A' + 1;
+	*text = str_sub(*text, at, text->n);
+	*out = column - 1;
+	return column && column <= SHEET_COLUMNS_MAX;
+}
+
 /* Reads a reference such as "AB12". */
 static bool read_place(struct str text, struct place *out)
 {
-	int64_t column = 0, row;
-	size_t at = 0;
+	int32_t column;
+	int64_t row;
 
-	for (; at < text.n && isalpha((unsigned char)text.p[at]) && column <= SHEET_COLUMNS_MAX;
-	     at++)
-		column = column * ('Z' - 'A' + 1) + toupper((unsigned char)text.p[at]) - 'A' + 1;
-	if (!column || column > SHEET_COLUMNS_MAX ||
-	    !str_to_int(str_sub(text, at, text.n), 1, INT32_MAX, &row))
+	if (!read_column(&text, &column) || !str_to_int(text, 1, INT32_MAX, &row))
 		return false;
-	*out = (struct place){(int32_t)row, (int32_t)column - 1};
+	*out = (struct place){(int32_t)row, column};
 	return true;
 }
 
@@ -189,6 +199,26 @@ static void close_row(struct sheet *s)
 		package_stop(s->package);
 }
 
+/* Reads the corners of a range such as "A1:C2". Whole rows are written as "1:2", and whole columns
+ * as "A:C", so those get the sheet's edges as their other coordinate. */
+static bool read_range(struct str first, struct str last, struct merge *out)
+{
+	int64_t first_row, last_row;
+
+	if (str_to_int(first, 1, INT32_MAX, &first_row) &&
+	    str_to_int(last, 1, INT32_MAX, &last_row)) {
+		*out = (struct merge){{(int32_t)first_row, 0},
+				      {(int32_t)last_row, SHEET_COLUMNS_MAX - 1}};
+		return true;
+	}
+	if (read_place(first, &out->first) && read_place(last, &out->last))
+		return true;
+	out->first.row = 1;
+	out->last.row = INT32_MAX;
+	return read_column(&first, &out->first.column) && !first.n &&
+	       read_column(&last, &out->last.column) && !last.n;
+}
+
 static void add_merge(struct sheet *s, struct str range)
 {
 	struct merge merge;
@@ -196,8 +226,8 @@ static void add_merge(struct sheet *s, struct str range)
 
 	if (!str_part(&range, ":", &first) || !range.p)
 		return; /* a single cell */
-	if (!read_place(first, &merge.first) || !read_place(range, &merge.last) ||
-	    merge.last.row < merge.first.row || merge.last.column < merge.first.column) {
+	if (!read_range(first, range, &merge) || merge.last.row < merge.first.row ||
+	    merge.last.column < merge.first.column) {
 		package_fail(s->package, "a merged cell has an invalid reference");
 		return;
 	}

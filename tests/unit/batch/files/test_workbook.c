@@ -490,6 +490,17 @@ static void a_merged_cell_covers_the_rows_below_it(void **state)
 			    JOB(2, 1, 5));
 }
 
+/* LibreOffice writes such ranges. */
+static void a_merge_may_span_whole_rows_or_columns(void **state)
+{
+#define TITLED ROW(TEXT("Open invoices") TEXT("old")) ID_AND_X ROW(NUMBER(1) NUMBER(5))
+	use_x(STRING);
+	assert_string_equal(read_sheet(TITLED MERGE("1:1")), JOB(3, 1, 5));
+	assert_string_equal(read_sheet(TITLED MERGE("1:1") MERGE("4:9")), JOB(3, 1, 5));
+	assert_string_equal(read_sheet(ID_AND_X ROW(NUMBER(1) NUMBER(5)) MERGE("C:XFD")),
+			    JOB(2, 1, 5));
+}
+
 static void a_merged_amount_in_a_list_makes_the_group_invalid(void **state)
 {
 #define ITEMS                                                                                      \
@@ -714,6 +725,7 @@ int main(void)
 		T(a_filter_sees_a_number_without_its_separators),
 		T(an_id_and_a_filter_see_the_whole_date),
 		T(a_merged_cell_covers_the_rows_below_it),
+		T(a_merge_may_span_whole_rows_or_columns),
 		T(a_merged_amount_in_a_list_makes_the_group_invalid),
 		T(titles_notes_and_totals_are_skipped),
 		T(a_total_may_omit_hidden_rows_or_lack_its_result),
