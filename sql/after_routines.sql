@@ -4,6 +4,10 @@
 drop function if exists is_output_blocked, lane_of(bigint), lane_start(text, bigint, int), tier_of,
 	waiting_groups;
 
+-- The first migration calls repairs "refinement", and a released migration cannot change.
+update quality_alert_rule set meaning = 'Repairs are not fixing failed checks.'
+where meaning = 'Refinement is not fixing failed checks.';
+
 -- PUBLIC may execute a new function, and `create or replace` keeps old grants. So this revokes
 -- everything from draftmill's roles, and `migrate` then repeats the grants of all routine files.
 -- Grants to other roles, and objects of other owners, are left alone.

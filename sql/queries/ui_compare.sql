@@ -78,7 +78,10 @@ sides as (
 		is_erased(job.salt) as is_erased,
 		(select count(*) from draft
 			where job_no = number and draft_no <= final_no
-				and origin in ('refined', 'repaired')) as n_refinements,
+				and origin = 'repaired') as n_repairs,
+		(select count(*) from draft
+			where job_no = number and draft_no <= final_no
+				and origin = 'refined') as n_refinements,
 		(select body from draft
 			where job_no = number and draft_no = final_no) as body,
 		(select fields = '{}' from draft

@@ -201,7 +201,7 @@ groups:
         annotations:
           summary: "final drafts fail checks as often as first drafts"
           runbook: >-
-            Refinement is not fixing failed checks. Run `draftmill report`. Look for checks that
+            Repairs are not fixing failed checks. Run `draftmill report`. Look for checks that
             contradict each other or the task, or use a stronger generator.
 
       # Up 50% plus 4 percentage points, which is more than random variation at 200 jobs.
