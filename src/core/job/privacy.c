@@ -6,8 +6,11 @@
  * supplied draft or a link, the job is rejected instead.
  *
  * A value is recognized in its original and its formatted spelling, after text_fold(). A
- * text is also recognized percent-encoded, and a link without its scheme. Short values such as
- * "gold" or "42" occur in ordinary text by chance, so they are not searched for.
+ * text is also recognized percent-encoded, and a link without its scheme.
+ *
+ * A short value can occur by chance, so it counts only as a whole word or number, and only if it is
+ * a code such as "4821" or a name. Such a name must keep its case, because "Bill" is not "bill".
+ * Other short values, such as "gold" or "42", are not searched for.
  */
 #include "bind.h"
 
@@ -16,15 +19,20 @@
 #include <ctype.h>
 #include <sys/param.h>
 
-enum { SPELLINGS_MAX = 4, SECRET_BYTES_MIN = 8, TEXT_BYTES_MAX = 4 * PAYLOAD_BYTES_MAX };
+enum { SPELLINGS_MAX = 4, TEXT_BYTES_MAX = 4 * PAYLOAD_BYTES_MAX };
+enum { LONG_BYTES_MIN = 8, CODE_BYTES_MIN = 4, NAME_BYTES_MIN = 2 };
 enum { SEARCH_BYTES_MAX = 16 << 20 };	/* the number of secrets times the size of the message */
 enum { CHARGED_BYTES_MAX = 256 << 10 }; /* a longer message may have as many secrets */
+
+#define NUMBER_MARKS ".,-"
 
 /* The spellings to search for. Free `scratch` afterward. */
 struct secrets {
 	struct arena *scratch;
 	struct secret {
-		struct str folded, variable;
+		struct str text, variable;
+		bool is_short;
+		bool is_verbatim; /* neither it nor the text around it is folded */
 	} *secret;
 	int n;
 	bool is_found; /* masked() has replaced one */
@@ -33,11 +41,53 @@ struct secrets {
 static void add_secret(struct secrets *s, const struct variable *variable, struct str text)
 {
 	const struct str folded = text_trim(text_fold(s->scratch, text));
-	const bool is_short = text.n < SECRET_BYTES_MIN && folded.n < SECRET_BYTES_MIN;
+	const bool is_short =
+		text.n < LONG_BYTES_MIN && folded.n < LONG_BYTES_MIN && !is_address(variable);
+	const bool is_code = folded.n >= CODE_BYTES_MIN && str_has_any(folded, "0123456789");
+	const bool is_name = folded.n >= NAME_BYTES_MIN && variable->type == VARIABLE_NAME;
+	const bool is_verbatim = is_short && !is_code;
+	const struct secret secret = {is_verbatim ? text : folded, variable->name, is_short,
+				      is_verbatim};
 
-	if (folded.n > 0 && (!is_short || is_address(variable)) &&
-	    !str_row(folded, s->secret, s->n))
-		s->secret[s->n++] = (struct secret){folded, variable->name};
+	if (folded.n > 0 && (!is_short || is_code || is_name) &&
+	    !str_row(secret.text, s->secret, s->n))
+		s->secret[s->n++] = secret;
+}
+
+/* Whether @at is inside a word, or inside a number such as 4821.50 or 2027-03-04. A letter next to
+ * a digit does not continue it, so "PIN4821" has the number 4821. */
+static bool is_inside(struct str text, size_t at)
+{
+	const int32_t before = text_ending_at(text, at), after = text_at(text, at);
+
+	if (text_is_digit(before) && text_is_among(after, NUMBER_MARKS))
+		return text_is_digit(text_at(text, at + 1));
+	if (text_is_digit(after) && text_is_among(before, NUMBER_MARKS))
+		return text_is_digit(text_ending_at(text, at - 1));
+	return text_in_word(text, at) && text_is_digit(before) == text_is_digit(after);
+}
+
+/* Returns the position of @secret in @text, at or after @from, or -1. */
+static int64_t find(const struct secret *secret, struct str text, int64_t from)
+{
+	int64_t at = str_find(text, secret->text, (size_t)from);
+
+	while (at >= 0 && secret->is_short &&
+	       (is_inside(text, (size_t)at) || is_inside(text, (size_t)at + secret->text.n)))
+		at = str_find(text, secret->text, (size_t)at + 1);
+	return at;
+}
+
+/* Two variables often name the same person, and then the profile has chosen to show that name. */
+static bool is_in_public_name(const struct job *job, const struct variable *name)
+{
+	const struct secret words = {name->value, .is_short = true};
+
+	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable; v++)
+		if (v->typed.type == VARIABLE_NAME && !variable_is_private(v) &&
+		    find(&words, v->typed.value, 0) >= 0)
+			return true;
+	return false;
 }
 
 /* A URL without a path is left whole, because its host also occurs in public addresses. */
@@ -58,7 +108,8 @@ static struct secrets secrets_of(const struct job *job)
 	for (int i = 0; i < job->n_variable; i++) {
 		const struct job_variable *v = &job->variable[i];
 
-		if (!variable_is_private(v) || variable_is_implied(v))
+		if (!variable_is_private(v) || variable_is_implied(v) ||
+		    (v->typed.type == VARIABLE_NAME && is_in_public_name(job, &v->typed)))
 			continue;
 		add_secret(&s, &v->typed, text_trim(v->original));
 		add_secret(&s, &v->typed, text_trim(v->typed.value));
@@ -77,27 +128,28 @@ static struct str find_secret(const struct secrets *s, struct str text)
 	const struct str folded = text_fold(s->scratch, text);
 
 	for (int i = 0; i < s->n; i++)
-		if (str_find(folded, s->secret[i].folded, 0) >= 0)
+		if (find(&s->secret[i], s->secret[i].is_verbatim ? text : folded, 0) >= 0)
 			return s->secret[i].variable;
 	return str_c(nullptr);
 }
 
 /* ---- masking ---- */
 
-/* Returns whether each byte of @folded is part of a secret, or NULL if none is. All secrets are
- * found before any is replaced, because one may contain or overlap another. */
-static const bool *mark_secrets(const struct secrets *s, struct str folded)
+/* Returns whether each byte of @text is part of a secret, or NULL if none is. All secrets are
+ * found before any is replaced, because one may contain or overlap another. Only the verbatim
+ * secrets are searched for if @is_verbatim, and otherwise only the others. */
+static const bool *mark_secrets(const struct secrets *s, struct str text, bool is_verbatim)
 {
 	bool *is_secret = nullptr;
 
-	for (int i = 0; i < s->n; i++) {
-		const struct str secret = s->secret[i].folded;
-
-		for (int64_t at = 0; (at = str_find(folded, secret, (size_t)at)) >= 0;
-		     at += (int64_t)secret.n) {
+	for (const struct secret *secret = s->secret; secret < s->secret + s->n; secret++) {
+		if (secret->is_verbatim != is_verbatim)
+			continue;
+		for (int64_t at = 0; (at = find(secret, text, at)) >= 0;
+		     at += (int64_t)secret->text.n) {
 			if (!is_secret)
-				is_secret = arena_array(s->scratch, bool, folded.n);
-			memset(is_secret + at, true, secret.n);
+				is_secret = arena_array(s->scratch, bool, text.n);
+			memset(is_secret + at, true, secret->text.n);
 		}
 	}
 	return is_secret;
@@ -119,19 +171,21 @@ static int64_t folded_bytes(struct arena *scratch, struct str grapheme, struct s
 static struct str masked(struct arena *a, struct secrets *s, struct str text)
 {
 	const struct str folded = text_fold(s->scratch, text);
-	const bool *is_secret = mark_secrets(s, folded);
+	const bool *is_secret = mark_secrets(s, folded, false);
+	const bool *is_name = mark_secrets(s, text, true);
 	struct buf out = BUF(TEXT_BYTES_MAX);
 	bool was_secret = false;
 
-	if (!is_secret)
+	if (!is_secret && !is_name)
 		return text;
 	s->is_found = true;
 	for (size_t at = 0, folded_at = 0; at < text.n;) {
 		const struct str grapheme = str_sub(text, at, text_grapheme_end(text, at) - at);
 		const int64_t n =
 			folded_bytes(s->scratch, grapheme, str_sub(folded, folded_at, folded.n));
-		const bool is_masked = n < 0 || (n == 0 && was_secret) ||
-				       memchr(is_secret + folded_at, true, (size_t)n);
+		const bool is_masked =
+			n < 0 || (n == 0 && was_secret) || (is_name && is_name[at]) ||
+			(is_secret && memchr(is_secret + folded_at, true, (size_t)n));
 
 		if (!is_masked || str_is(grapheme, "\f")) /* later pages keep their numbers */
 			buf_str(&out, grapheme);
@@ -180,7 +234,7 @@ void privacy_apply(struct arena *a, struct job *job)
 		if (variable_is_private(&job->variable[i]))
 			continue;
 		visible[n] = job->variable[i].typed;
-		if (s.n && visible[n].type == VARIABLE_STRING)
+		if (s.n && is_free_text(&visible[n]))
 			visible[n].value = masked(a, &s, visible[n].value);
 		n++;
 	}
@@ -296,7 +350,7 @@ static struct str maskable_text(struct arena *a, const struct job *job)
 
 	buf_printf(&text, "%.*s\n", STR_ARG(spec->task));
 	for (int i = 0; i < spec->n_variable; i++)
-		if (spec->variable[i].type == VARIABLE_STRING)
+		if (is_free_text(&spec->variable[i]))
 			buf_printf(&text, "%.*s\n", STR_ARG(spec->variable[i].value));
 	for (int i = 0; i < spec->n_constraint; i++)
 		buf_printf(&text, "%.*s\n", STR_ARG(spec->constraint[i]));

@@ -598,6 +598,47 @@ static void a_private_value_is_masked_in_any_case_and_form(void **state)
 	assert_str(job.spec.sources[0].text, "To [redacted]");
 }
 
+static void a_short_code_or_name_is_masked_as_a_whole_word(void **state)
+{
+	/* The type and the value of the private variable, a note, and what models see of it. */
+	static const char *const cases[][4] = {
+		{"string", "482193", "PIN 482193, or PIN482193.",
+		 "PIN [redacted], or PIN[redacted]."},
+		{"string", "4821", "番号は４８２１です", "番号は[redacted]です"},
+		{"string", "x7Kp", "Use X7KP", "Use [redacted]"},
+		{"number", "85000", "85000 or $85,000", "[redacted] or $[redacted]"},
+		{"name", "Li Wei", "Ask Li Wei’s team", "Ask [redacted]’s team"},
+		{"name", "佐藤", "佐藤様へ", "[redacted]様へ"},
+		{"name", "Bill", "Bill got a bill. Billing", "[redacted] got a bill. Billing"},
+		{"string", "2027", "12027, 2027.50, 1.2027 and 2027-03-04", nullptr},
+		{"string", "Gold", "Gold ring", nullptr},
+		{"number", "42", "Size 42", nullptr},
+		{"name", "A", "A note", nullptr},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		const char *const *c = cases[i];
+
+		use(arena_printf(a, "variables: {x: {type: %s, private: true}, n: {type: string}}",
+				 c[0])
+			    .p);
+		assert_bound(arena_printf(a, "'variables':{'x':'%s','n':'%s'}", c[1], c[2]).p,
+			     arena_printf(a, "n=%s", c[3] ? c[3] : c[2]).p);
+		assert_int_equal(variables_occur_in(&job, str_c(c[2])), c[3] != nullptr);
+	}
+}
+
+static void a_public_name_shows_no_private_value_but_a_name(void **state)
+{
+	use("variables: {x: {type: string, private: true}, who: {type: name}}");
+	assert_bound("'variables':{'x':'Bad payer','who':'Al (bad payer)'}", "who=Al ([redacted])");
+
+	use("variables: {x: {type: name, private: true}, who: {type: name}}");
+	assert_bound("'variables':{'x':'Lee','who':'Lee Chen'},'draft':'Dear Lee'", "who=Lee Chen");
+	assert_int_equal(bind_members("'variables':{'x':'Lee','who':'Leena'},'draft':'Dear Lee'"),
+			 DEAD_out_of_range);
+}
+
 static void a_private_link_is_masked_in_other_spellings(void **state)
 {
 	use("variables: {pay: {type: url, private: true}, note: {type: string}}");
@@ -875,6 +916,8 @@ int main(void)
 		TEST(a_value_in_a_template_must_pass_the_hard_checks),
 		TEST(a_repeated_private_value_is_masked),
 		TEST(a_private_value_is_masked_in_any_case_and_form),
+		TEST(a_short_code_or_name_is_masked_as_a_whole_word),
+		TEST(a_public_name_shows_no_private_value_but_a_name),
 		TEST(a_private_link_is_masked_in_other_spellings),
 		TEST(a_standard_text_cannot_hide_the_mask_in_a_link),
 		TEST(a_draft_must_not_copy_the_mask),
