@@ -389,6 +389,7 @@ static bool run_checks(struct arena *a, const struct checklist *list, const stru
 	const struct profile *profile = list->profile ? list->profile : &no_profile;
 	const struct checked shared = {.scratch = a,
 				       .evidence = job_evidence(a, &list->job, profile),
+				       .is_from_person = list->job.submitted_draft.n > 0,
 				       .derived = list->profile ? profile_derived_policy(profile)
 								: DERIVED_TO_CRITIC};
 	bool passed = true;

@@ -44,7 +44,8 @@ static struct reading *reading_of(struct run *run, struct selection e)
 					    .calculations = whole->calculations,
 					    .supplied = whole->supplied,
 					    .confirmed = whole->confirmed,
-					    .is_approved = whole->is_approved};
+					    .is_approved = whole->is_approved,
+					    .is_from_person = whole->is_from_person};
 	return reading;
 }
 

@@ -59,7 +59,7 @@ CASES = {
         LAMP,
         [
             "The lamp costs $49, down from 59 dollars.",
-            "It has had 4.75 stars since 1999, weighed 11 pounds on 2027-03-04, and is 20% steel.",
+            "It has had 4.75 stars since 1999, weighs 11 pounds, and is 100% steel.",
             "Model X200 runs PHP 8. Edit setup.py and README.md, or open http://localhost:3000.",
             "Run `echo $1` or `curl https://api.example.com`.",
             "SELECT * FROM lamp WHERE id = $1 AND size IN ($2, $3); awk '{print $4}'",
@@ -68,6 +68,9 @@ CASES = {
         [
             "The lamp costs $39.",
             "It costs $3.",
+            "Now 70% off.",
+            "Now seventy percent off.",
+            "Only until March 3, 2027.",
             "It costs thirty-nine dollars.",
             "Buy it at https://shop.example.com/lamp.",
             "Buy it on lamps.com.",
@@ -115,11 +118,23 @@ CASES = {
         "grounding",
         ["Revenue was $4,521 million."],
     ),
-    "numbers that are no amounts": (
-        {"variables": {"cost_center": 4711, "rating": 4.75, "file": "app.py", "by": "a@b.org"}},
-        ["A fix costs about $500. See https://owasp.org/Top10/."],
+    "a question": (
+        {"variables": {"ask": "Name 3 risks.", "sku": "AB-104", "file": "a.py", "by": "a@b.org"}},
+        ["Since May 2021, 20% of fixes cost about $500. See https://owasp.org/Top10/."],
         "grounding",
         [],
+    ),
+    "figures that are no amounts": (
+        {"variables": {"power": "9 W", "discount": 15, "ends": "2027-03-04"}},
+        ["3 reasons to save 15% by March 4.", "Set `width: 50%`."],
+        "grounding",
+        ["Save 51%.", "It ends on March 3.", "It costs $20.", "See https://example.net/."],
+    ),
+    "a table without units": (
+        {"sources": [{"id": "S1", "text": "day,clouds\n2027-01-05,6"}]},
+        ["On January 5, clouds cover 6%."],
+        "grounding",
+        ["Clouds cover 60%.", "It rains on January 9."],
     ),
     "a link": (
         {"variables": {"page": "https://shop.example.com/p/7", "ad": "https://a.org/?x=1&y=2"}},
@@ -177,6 +192,12 @@ CASES = {
         ["It costs $49, and shipping is $12."],
         "grounding",
         ["It costs $49, and shipping is $21."],
+    ),
+    "a supplied draft with a date": (
+        LAMP | {"draft": "It is 70% off until March 3, 2027."},
+        ["It is 70% off until March 3, 2027."],
+        "grounding",
+        [],
     ),
     "a supplied draft with the wrong amount": (
         LAMP | {"draft": "It costs $94."},
@@ -257,9 +278,27 @@ def test_only_what_is_wrong_fails(project, case, format):
 
 
 def test_a_check_that_has_nothing_to_judge_is_skipped(project):
-    write(project, {"sources": [{"id": "S1", "text": "Margins are low."}]})
+    write(project, {"sources": [{"id": "S1", "text": "Margins are low."}]}, **WITH_CRITIC)
     statuses = {one["name"]: one["status"] for one in results(project, ["It costs $5."])[0]}
     assert statuses == {"grounding": "skipped", "no_placeholders": "passed", "citations": "skipped"}
+
+
+def test_a_number_that_is_no_amount_leaves_the_draft_to_the_critic(project):
+    write(project, {"variables": {"cost_center": 4711, "rating": 4.75}}, **WITH_CRITIC)
+    assert outcome(project, text="A fix costs about $500, or 20% more.") == "no_issues"
+
+
+def test_without_a_critic_an_invented_offer_is_not_released(project):
+    offer = "Now 70% off until March 3, 2027."
+    write(project, LAMP)
+    assert outcome(project, text=offer) == "checks_failed"
+    assert "percentages and dates" in project.calls[0].prompt
+
+    schema = {"type": "object", "properties": {"offer": {"type": "string"}}}
+    write(project, LAMP, output_schema=schema)
+    assert failures(project, [{"offer": offer}]) == [["grounding"]]
+    write(project, LAMP | {"draft": {"offer": offer}}, output_schema=schema)
+    assert failures(project, [{"offer": offer}]) == [[]]
 
 
 def test_each_default_can_be_disabled(project):

@@ -11,6 +11,9 @@
  *
  * An amount in the task or a constraint is often a budget, or the start of a calculation. If the
  * job has no others, a draft that repeats one may add its own.
+ *
+ * That leaves the other figures to the critic. If there is none, and the job has a source or
+ * figures as data, the check judges every amount, link, percentage and date.
  */
 #include "narrow.h"
 
@@ -106,9 +109,11 @@ static bool is_plain_amount(struct evidence *e, const struct scanner *s, const s
 		 name_has_word(word, "is was by on for")));
 }
 
-bool narrow_is_spelled_money(const struct scanner *s, const struct figure *f)
+bool narrow_judges_spelled(const struct scanner *s, const struct figure *f, bool is_sole_judge)
 {
-	return !str_ends(f->value, STR_OF("%")) && !may_be_no_money(s, span_text(s->text, f->span));
+	if (str_ends(f->value, STR_OF("%")))
+		return is_sole_judge && !str_is(f->value, "100%");
+	return !may_be_no_money(s, span_text(s->text, f->span));
 }
 
 static struct scanner scanner_of_data(struct arena *a, struct evidence *e, struct str text)
@@ -209,6 +214,41 @@ bool narrow_judges_amounts(struct arena *a, struct evidence *e, struct str text)
 	       (place == AMOUNT_IN_INSTRUCTIONS && !grounding_repeats_amount(a, e, text));
 }
 
+/* ---- without a critic ---- */
+
+/* A value such as "9 W" is data, whereas a question or a topic only mentions a figure. */
+static bool begins_with_figure(struct evidence *e, const struct variable *v)
+{
+	struct arena *scratch = arena_new();
+	struct scanner s = scanner_of_data(scratch, e, v->value);
+	struct scanned f;
+	const bool begins = scan_next(&s, &f) && f.span.at == 0 &&
+			    f.interpretation[0].kind < INTERPRETATION_CODE;
+
+	arena_free(scratch);
+	return begins;
+}
+
+bool narrow_is_sole_judge(struct evidence *e, enum derived_policy policy)
+{
+	const struct job_spec *spec = e->spec;
+
+	if (policy != DERIVED_FAILS)
+		return false;
+	for (const struct variable *v = spec->variable; v < spec->variable + spec->n_variable; v++)
+		if (!str_is(v->name, "today") && begins_with_figure(e, v))
+			return true;
+	return spec->n_source > 0 || grounding_find_amount(e) == AMOUNT_IN_DATA;
+}
+
+bool narrow_is_date_or_percent(const struct scanned *f)
+{
+	const struct interpretation *r = &f->interpretation[0];
+
+	return !f->number && (scanned_is_date(f) ||
+			      (r->kind == INTERPRETATION_PERCENT && !str_is(r->value, "100")));
+}
+
 /* ---- the numbers of a typed draft ---- */
 
 static bool may_equal(const struct scanned *f, struct str value)
@@ -274,12 +314,18 @@ struct narrowed narrow_figure(struct evidence *e, const struct scanner *s, const
 bool narrow_may_be_given(struct arena *a, struct checked *checked, const struct scanned *f)
 {
 	const struct interpretation *r = &f->interpretation[0];
+
+	if (r->kind == INTERPRETATION_DATE)
+		return false;
+
 	const struct interpretation in_table = {.value = interpretation_mantissa(a, r)};
 	struct known_figure known;
 	struct scanned other = *f;
+	const bool may_lack_unit = r->kind == INTERPRETATION_PERCENT ||
+				   (r->scale && in_table.value.n >= strlen("100"));
 
-	if (r->scale && in_table.value.n >= strlen("100") &&
-	    known_figure(checked->evidence, &in_table, 0, &known) && !known.variable)
+	if (may_lack_unit && known_figure(checked->evidence, &in_table, 0, &known) &&
+	    !known.variable)
 		return true;
 	for (int i = 0; i < other.n_interpretation; i++)
 		other.interpretation[i].is_guess = other.interpretation[i].is_partial;

@@ -71,6 +71,7 @@ struct search {
 	struct citations citations;
 	bool is_lenient;
 	bool is_selective;   /* it judges only the figures that narrow_figure() picks */
+	bool is_sole_judge;  /* it also judges dates and percentages, for lack of a critic */
 	const bool *is_code; /* for each byte of the text; NULL unless the check is narrow */
 	struct copy *copy;   /* for each byte of the plain text; made on demand */
 	/* Of the last cell that the critic is asked about. */
@@ -493,10 +494,12 @@ static void ground_figures(struct search *s)
 			s->is_selective || (s->is_lenient && f.number)
 				? narrow_figure(s->evidence, &s->scanner, &f)
 				: (struct narrowed){};
+		const bool matters =
+			narrowed.matters || (s->is_sole_judge && narrow_is_date_or_percent(&f));
 
 		if (narrowed.namesake)
 			ground_member(s, &f, narrowed);
-		else if (!s->is_selective || (narrowed.matters && !s->is_code[f.span.at]))
+		else if (!s->is_selective || (matters && !s->is_code[f.span.at]))
 			ground_figure(s, &f);
 	}
 }
@@ -512,7 +515,8 @@ static void ground_spelled(struct search *s)
 
 	for (const struct figure *f = lacking.figure; f < lacking.figure + lacking.n; f++) {
 		bool is_allowed = is_confirmed(s, f->span) ||
-				  (s->is_selective && !narrow_is_spelled_money(&s->scanner, f));
+				  (s->is_selective &&
+				   !narrow_judges_spelled(&s->scanner, f, s->is_sole_judge));
 
 		for (int i = 0; i < s->args->allow.n; i++)
 			is_allowed |= str_find(s->args->allow.text[i],
@@ -736,7 +740,11 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 	struct evidence *evidence = check_evidence(checked, spec);
 	const bool is_narrow = out->check->is_narrow;
 	const bool is_selective = is_narrow && takes_formulas(args);
-	const bool judges_links = !is_narrow || narrow_judges_links(scratch, evidence);
+	/* A person may know more than the job says. */
+	const bool is_sole_judge = is_selective && !checked->is_from_person &&
+				   narrow_is_sole_judge(evidence, checked->derived);
+	const bool judges_links =
+		!is_narrow || is_sole_judge || narrow_judges_links(scratch, evidence);
 
 	if (is_selective && !judges_links) {
 		result_skip(out, MSG_nothing_to_compare);
@@ -752,6 +760,7 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 		.citations = citations_list(scratch, checked->text, spec),
 		.is_lenient = grounding_is_lenient(out->check),
 		.is_selective = is_selective,
+		.is_sole_judge = is_sole_judge,
 		.is_code = is_narrow ? check_find_code(scratch, checked) : nullptr,
 		.figures = BUF(INT32_MAX), /* RECORDED_MAX is the real limit */
 		.has_formulas = checked->calculations.are_required && takes_formulas(args),
@@ -762,7 +771,8 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 	s.scanner.numbers = checked->numbers;
 	ground_links(&s, judges_links);
 	scanner_hide_citations(&s.scanner, spec);
-	if (!is_selective || narrow_judges_amounts(scratch, evidence, checked->text)) {
+	if (!is_selective || is_sole_judge ||
+	    narrow_judges_amounts(scratch, evidence, checked->text)) {
 		ground_figures(&s);
 		ground_spelled(&s);
 	}
@@ -802,11 +812,15 @@ static struct check_message rule_grounding(struct arena *a, const void *args,
 	const bool is_selective = context->is_narrow && takes_formulas(args);
 	const bool has_amount = is_selective && context->evidence &&
 				grounding_find_amount(context->evidence) == AMOUNT_IN_DATA;
+	const bool is_sole_judge = is_selective && context->evidence &&
+				   narrow_is_sole_judge(context->evidence, context->derived);
 
-	if (context->for_critic || (is_selective && !has_amount && !context->in_full))
+	if (context->for_critic ||
+	    (is_selective && !has_amount && !is_sole_judge && !context->in_full))
 		return NO_RULE;
 	return CHECK_MESSAGE(a, MSG_rule_grounding, {"may_derive", .number = may_derive},
 			     {"only_amounts", .number = is_selective},
+			     {"and_dates", .number = is_sole_judge},
 			     {"may_propose", .number = may_derive && grounding->proposals},
 			     {"exempt", .list = &grounding->except_fields});
 }
