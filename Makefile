@@ -9,7 +9,7 @@
 #   WERROR=1     turns warnings into errors
 #   JEMALLOC=0   does not link jemalloc, and JEMALLOC=1 requires it; by default it is used if found
 
-VERSION    := 0.7.0
+VERSION    := 0.8.0
 BUILD      := build
 PREFIX     ?= /usr/local
 CFLAGS     ?= -O2 -g

@@ -20,7 +20,7 @@ spec:
       # Anyone can write to an emptyDir, and a worker needs a private directory.
       initContainers:
         - name: state
-          image: &image registry.example.com/draftmill:0.7.0
+          image: &image registry.example.com/draftmill:0.8.0
           command: [mkdir, -p, -m, "700", /volume/private]
           volumeMounts: [{name: state, mountPath: /volume}]
           securityContext: &restricted
@@ -84,7 +84,7 @@ spec:
       enableServiceLinks: false
       containers:
         - name: sender
-          image: registry.example.com/draftmill:0.7.0
+          image: registry.example.com/draftmill:0.8.0
           command: [prlimit, --core=0, draftmill]
           args: [send]
           envFrom: [{secretRef: {name: draftmill-sender}}]
@@ -120,7 +120,7 @@ spec:
       securityContext: {fsGroup: 10001} # the group of the socket
       containers:
         - name: ui
-          image: registry.example.com/draftmill:0.7.0
+          image: registry.example.com/draftmill:0.8.0
           command: [prlimit, --core=0, draftmill]
           # The origin is the address that the browser shows.
           args: [ui, --socket, /run/draftmill-ui/socket, --origin, "http://localhost:8640"]

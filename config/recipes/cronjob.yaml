@@ -29,7 +29,7 @@ spec:
           automountServiceAccountToken: false
           containers:
             - name: nightly
-              image: registry.example.com/draftmill:0.7.0
+              image: registry.example.com/draftmill:0.8.0
               # A pod cannot read its Job's annotation with the scheduled time, but the Job's name
               # ends with that time, in minutes since 1970. A Job that you create runs as of today.
               command:
