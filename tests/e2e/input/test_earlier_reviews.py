@@ -146,8 +146,11 @@ def test_a_skipped_row_does_not_hide_that_the_later_batch_wrote_its_id(stack):
     m.submit("jan", [row("doubled"), row("doubled", "Solo"), row("spoiled")], status=REFUSED)
     drain(stack)
     m.submit("jan-corrections", [row("spoiled", customer="")], status=REFUSED)
-    earlier = {("dec", id): {"jan": "written"} for id in ids}
-    assert open_reviews(m) == earlier | {("jan", "doubled"): {}}
+    assert open_reviews(m) == {
+        ("dec", "doubled"): {"jan": "written"},
+        ("dec", "spoiled"): {"jan": "invalid"},  # The invalid row has stopped January's email.
+        ("jan", "doubled"): {},
+    }
 
 
 def migrate_again(stack):
