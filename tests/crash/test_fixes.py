@@ -9,6 +9,7 @@ import subprocess
 import threading
 import time
 
+import pytest
 import reviews
 import verify
 from crashes import n_left
@@ -251,6 +252,7 @@ class Story(Fixer):
             self.effects[id] = [], verdict == "approve"
 
 
+@pytest.mark.weekly  # a soak of rules that other tests show by example
 def test_random_fixes_do_what_the_rules_say():
     with mailing_stack() as stack:
         story, last_texts = Story(stack, seeded()), {}

@@ -64,7 +64,8 @@ class Work:
             working = self.stack.model.stats()["in_flight"]
 
 
-@pytest.mark.parametrize("n_workers", [1, 2])
+# With one worker, this is a costly variant.
+@pytest.mark.parametrize("n_workers", [pytest.param(1, marks=pytest.mark.weekly), 2])
 def test_kills_lose_nothing_and_pay_for_nothing_twice(stack, n_workers):
     random, work = seeded(), Work(stack, f"kill{n_workers}")
     stack.model.control(latency_ms=LATENCY_MS)

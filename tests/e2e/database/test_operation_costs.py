@@ -185,7 +185,10 @@ class Meter:
             self.faults += [summary, *("  %d in %d calls of %s" % one for one in statements[:3])]
 
 
-@pytest.mark.parametrize("statistics", ["stale", "fresh"])
+STATISTICS = ["stale", pytest.param("fresh", marks=pytest.mark.weekly)]  # a costly variant
+
+
+@pytest.mark.parametrize("statistics", STATISTICS)
 def test_no_operation_on_a_mailing_reads_the_other_jobs(stack, statistics):
     stack.start_broker()
     with stack.copied_database():
@@ -199,7 +202,7 @@ def test_no_operation_on_a_mailing_reads_the_other_jobs(stack, statistics):
     assert not meter.faults, "\n".join(meter.faults)
 
 
-@pytest.mark.parametrize("statistics", ["stale", "fresh"])
+@pytest.mark.parametrize("statistics", STATISTICS)
 def test_no_night_that_stops_emails_reads_the_other_jobs(stack, statistics):
     stack.start_broker()
     rows = [invoice(f"INV-{i}", to=f"p{i // 2}") for i in range(N_ROWS)]

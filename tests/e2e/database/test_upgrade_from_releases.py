@@ -113,7 +113,13 @@ def assert_all_spending_is_shown(stack):
     assert not stack.sql("SELECT FROM draftmill.v_daily_cost WHERE cost_usd < 0 OR model = ''")
 
 
-@pytest.mark.parametrize("release", released.RELEASES, ids=lambda path: path.name)
+def case_of(release):
+    """The releases between 0.6.0 and 0.6.6 have the format of those two, so they run weekly."""
+    is_between = re.fullmatch(r"0\.6\.[1-5]", release.name)
+    return pytest.param(release, id=release.name, marks=[pytest.mark.weekly] if is_between else [])
+
+
+@pytest.mark.parametrize("release", [case_of(release) for release in released.RELEASES])
 def test_its_database_is_migrated_and_its_jobs_finish(release, new):
     jobs = released.jobs_of(release)
     with Stack() as stack:

@@ -281,6 +281,7 @@ def act_at_random(m, dice, id, product):
         product.act(action)
 
 
+@pytest.mark.weekly  # a soak of rules that other tests show by example
 def test_random_nights_follow_the_rules(stack, tmp_path):
     dice, m = seeded(), Catalog(stack, "random")
     products, exports = collections.defaultdict(Product), [{}]

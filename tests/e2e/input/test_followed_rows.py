@@ -704,6 +704,7 @@ def test_a_topic_can_have_several_mappings(stack, table, batch):
     verify.everything(stack)
 
 
+@pytest.mark.weekly  # a soak of rules that other tests show by example
 def test_random_nights_agree_with_a_model(stack, table):
     chance = seeded()
     started, sent = set(), {}

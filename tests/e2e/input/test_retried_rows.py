@@ -245,6 +245,7 @@ class Row:
         self.failed_on, self.was_rejected, self.unreviewed_plan = None, True, None
 
 
+@pytest.mark.weekly  # a soak of rules that other tests show by example
 def test_random_nights_follow_the_rules(stack):
     dice, m = seeded(), Backfill(stack, "random", [])
     ids = [f"r{n}" for n in range(8)]

@@ -181,7 +181,15 @@ def test_a_refiner_objects_through_a_batch_api(own_stack):
         ("noisy", "", 0, 0.01, "The critic clears 80% of the disputed passages"),
         # Three readings in a row flag 11% of the drafts, so lost disputes must add nothing.
         ("noisy_firm", "", 0.09, 0.13, "The critic clears none"),
-        ("noisy_firm", "disputes: false", 0.09, 0.13, "`disputes: false`"),  # the control
+        # The control is a costly variant.
+        pytest.param(
+            "noisy_firm",
+            "disputes: false",
+            0.09,
+            0.13,
+            "`disputes: false`",
+            marks=pytest.mark.weekly,
+        ),
     ],
 )
 def test_few_correct_drafts_go_to_review_with_a_noisy_critic(

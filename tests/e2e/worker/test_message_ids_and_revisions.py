@@ -394,6 +394,7 @@ class Model:
             self.state = "needs_review"
 
 
+@pytest.mark.weekly  # a soak of rules that other tests show by example
 def test_random_revisions_never_undo_a_rejection(stack):
     draw, desk = seeded(), Desk(stack, "random", send=None)
     models = {str(n): Model() for n in range(40)}
